@@ -5,19 +5,15 @@
 import re
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import read_findings
 
 from tests.support.cluster import stories
-from tests.support.cluster.runs import KW, failure, killed, refused, run_in_calls, run_once
+from tests.support.cluster.runs import failure, killed, refused, run_in_calls, run_once
 from tests.support.cluster.series_runs import GATE, PROOF, START, follow_repair, read_status, repair, with_empty_replica
 from tests.support.cluster.series_world import INTERVAL, SeriesWorld
 
@@ -295,48 +291,3 @@ def test_empty_replica_cannot_be_accepted(clock):
     world = with_empty_replica(clock)
     world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = "2023-11-15T00:00:00Z"
     assert read_status(world)["replica_check"]["answer"] == "damaged"
-
-
-def read_findings_for_backup(world, *, check=False):
-    """Return the nodes with findings, and the warnings."""
-    warnings = []
-    findings = read_findings(world, Names(KW["name"], KW["namespace"]), ModuleCall(check=check), warnings.append)
-    return [finding.node for finding in findings], warnings
-
-
-def with_unnoticed_kill(clock):
-    world = SeriesWorld(clock)
-    world.series_logs[1].starts(tables_with_deleted_devices=[78])
-    return world
-
-
-@pytest.mark.parametrize("check", [False, True])
-def test_backup_finds_a_suspect_node_that_no_check_has_seen(clock, check):
-    world = with_unnoticed_kill(clock)
-    assert read_findings_for_backup(world, check=check) == ([1], [])
-    assert ("findings-of-node-1" in world["ConfigMap/kw-journal"]["data"]) != check
-    assert world.counted == 0
-
-
-def test_backup_of_a_healthy_cluster_finds_and_writes_nothing(clock):
-    world = SeriesWorld(clock)
-    assert (read_findings_for_backup(world), world.writes) == (([], []), [])
-
-
-def test_backup_warns_of_a_log_that_it_cannot_read(clock):
-    world = SeriesWorld(clock)
-    world.disk_dies(0)
-    [warning] = read_findings_for_backup(world)[1]
-    assert "it has read 2 of 3" in warning
-
-
-@pytest.mark.parametrize("request_name", ["exec", "list"])
-def test_backup_with_fewer_rights_warns_and_uses_the_stored_findings(clock, request_name):
-    def forbid(*_arguments, **_options):
-        raise KubeError(403, "Forbidden", "this request is forbidden")
-
-    world = with_unnoticed_kill(clock)
-    read_status(world)
-    setattr(world, request_name, forbid)
-    nodes, [warning] = read_findings_for_backup(world)
-    assert (nodes, "this request is forbidden" in warning) == ([1], True)

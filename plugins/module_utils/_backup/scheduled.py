@@ -27,7 +27,7 @@ from .._common.errors import Reason, TaskError
 from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
-from .._engine.findings import Finding, parse_findings
+from .._engine.findings import parse_findings
 from .._kube.client import Client
 from .._sql.direct import Address
 from .._sql.login import open_logged_in_session
@@ -42,6 +42,7 @@ from .restoring.loading import TableLoader
 from .restoring.shares import Work, WorkOrder
 from .restoring.worker import load_share
 from .saving import run
+from .saving.faults import LogCheck
 from .saving.run import describe_cluster_hidden_by
 from .saving.worker import save_share
 from .storage.destination import Destination
@@ -101,7 +102,7 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     open_session = build_session_opener(settings)
 
     def make_backup() -> run.BackupResult:
-        return run.make_backup(destination, open_session, options, say, secrets=secrets, read_findings=_read_findings)
+        return run.make_backup(destination, open_session, options, say, secrets=secrets, check_logs=_read_findings)
 
     result = run.make_current_backup(make_backup, say)
     backup = result.backup
@@ -160,9 +161,9 @@ def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[BackupOptions, Dest
     return options, options.open_location()
 
 
-def _read_findings() -> list[Finding]:
+def _read_findings() -> LogCheck:
     """Return what checks of replicas have stored. This pod cannot read the nodes' logs."""
-    return parse_findings(_read_mounted_files(JOURNAL), time.time())
+    return LogCheck(parse_findings(_read_mounted_files(JOURNAL), time.time()))
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:

@@ -36,7 +36,7 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
-from .._recovery.suspect_replicas import read_findings
+from .._recovery.suspect_replicas import check_logs
 from .._recovery.task import BackupTask
 from .._recovery.workers import prepare_saving
 from .backups import CLUSTER, KEY, LOCATION, SOURCE, build_backup_task, refuse_invalid_session_count
@@ -106,7 +106,7 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
             options,
             call.show,
             secrets=secrets,
-            read_findings=lambda: read_findings(client, names, call, task.warn),
+            check_logs=lambda: check_logs(client, names, call),
             check_mode=call.check,
             workers=workers,
         )

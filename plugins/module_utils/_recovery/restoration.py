@@ -28,6 +28,7 @@ from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.errors import KubeError
 from . import workers
+from .suspect_replicas import warn_of_backup_after_finding
 from .task import BackupTask, Result
 
 
@@ -53,6 +54,9 @@ def restore(
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
+    if any(table.item.series for table in plan.tables) and read_cluster_id(task.client, names) == backup.cluster["id"]:
+        for warning in warn_of_backup_after_finding(task.client, names, plan):
+            task.warn_at_once(warning)
     with task.protect(backup):
         result = _check_files_and_restore(task, guard, open_session, plan)
     if leftovers:

@@ -7,17 +7,15 @@ two others, in the place of the sound ones. A backup is the first to notice them
 repairs has the right values.
 """
 
-import time
 from contextlib import suppress
-from datetime import datetime, timezone
 
 import psycopg
 import pytest
 
 from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair, playbook_of
 from tests.e2e.replicas.readings import TABLE
+from tests.e2e.replicas.wrong_values import mix_up_devices
 from tests.support.kind.kindlab import IMAGE, until
-from tests.support.kind.lostnodes import kill_container
 from tests.support.workload.client import Session
 
 pytestmark = [
@@ -29,7 +27,6 @@ pytestmark = [
 VICTIMS = (0, 3, 4)  # ordinals, in the order of their deaths
 FIRST_RANGE, OTHER_RANGES = (0, 1, 2), (1, 3, 4)
 REBALANCING = "kv.allocator.ts_consider_rebalance.enabled"
-INTERVAL = "ts.wal.checkpoint_interval"
 MOST_REPAIRS = 6
 
 
@@ -46,35 +43,15 @@ def place_replicas(site):
     return is_in_place
 
 
-def kill_and_await_restart(site, pod):
-    kill_container(site.place.get("pod", pod))
-    until("a new container", lambda: site.place.get("pod", pod)["status"]["containerStatuses"][0]["restartCount"])
-    site.await_calm()
-
-
-def mix_up_devices_on_victims(site):
-    readings = site.readings
-    readings.execute(f"SET CLUSTER SETTING {INTERVAL} = '10m'")
-    time.sleep(65)  # the running interval ends first, and the database tells that only in its log
-    for _write in range(10):
-        readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
-    for device in range(80, 100):
-        readings.execute(f"DELETE FROM {TABLE} WHERE device = {device}")
-        del readings.totals[device]
-    for ordinal in VICTIMS:
-        kill_and_await_restart(site, f"{NAME}-{ordinal}")
-    readings.execute(f"SET CLUSTER SETTING {INTERVAL} = DEFAULT")
-
-
 def test_printed_repairs_keep_the_last_sound_replicas(place):
     site = Site(place, IMAGE, seed=1)
     site.must_play("scale", replicas=5)
     site.readings.execute(f"SET CLUSTER SETTING {REBALANCING} = false")
     site.readings.write_history(10_000)
     backups = {"backup_location": place.home / "backups", "backup_keep": 1}
-    assert "could not read the log" not in site.must_play("backup", **backups)
+    assert "could not read" not in site.must_play("backup", **backups)
     until("the replicas are in place", lambda: place_replicas(site), 300, 2)
-    mix_up_devices_on_victims(site)
+    mix_up_devices(site, VICTIMS)
     if not (wrong := site.readings.find_wrong_devices()):
         pytest.skip("this release does not mix up devices")
     print(f"{len(wrong)} devices have wrong values")

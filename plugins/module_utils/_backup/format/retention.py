@@ -47,6 +47,7 @@ def remove_old_backups(
     say: t.Callable[[str], None] = lambda _line: None,
     check_mode: bool = False,
     only_steps: bool = False,
+    keeps_newest_before: t.Sequence[float] = (),
 ) -> list[str]:
     """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`. Say which, and return their names.
 
@@ -57,6 +58,7 @@ def remove_old_backups(
     Args:
         check_mode: Only name those that would go if `new_backup` were complete.
         only_steps: Remove nothing but the steps that have led to `new_backup`.
+        keeps_newest_before: Unix times since which values may be wrong. The last complete backup before each stays.
     """
     removed = []
     new = new_backup.summary
@@ -66,7 +68,7 @@ def remove_old_backups(
         backups, unreadable = backup_files.list_backups(destination, new.cluster_folder)
         if unreadable:
             warn(join_first_few(list(unreadable.values()), _MOST_EXPLAINED_BACKUPS, " "))
-        for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds):
+        for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds, keeps_newest_before):
             if only_steps and not (backup.finished and backup.reaches):
                 continue
             if _is_protected(destination, backup):
@@ -88,7 +90,7 @@ def remove_old_backups(
 
 
 def _find_outdated_backups(
-    backups: list[Summary], new: Summary, keep_count: int | None, keep_seconds: float | None
+    backups: list[Summary], new: Summary, keep_count: int | None, keep_seconds: float | None, doubts: t.Sequence[float]
 ) -> t.Iterator[tuple[Summary, str]]:
     """Yield the backups that the new one replaces, each with the reason."""
     # The earlier of two clocks, so that neither a wrong one nor a long run deletes more than check mode has named.
@@ -109,6 +111,7 @@ def _find_outdated_backups(
     verified = [backup for backup in complete if (backup.verified or {}).get("good")]
     # Another run may have finished a newer backup meanwhile.
     kept = {backup.folder for backup in (new, *complete[:1], *verified[:1])}
+    kept |= {next((backup.folder for backup in complete if backup.seconds < since), "") for since in doubts}
     positions = itertools.accumulate((not backup.faults for backup in whole), initial=0)
     for position, backup in zip(positions, whole, strict=False):
         if backup.folder in kept:

@@ -110,7 +110,8 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
             f"the latest backup lacks {join_first_few(list(latest.faults), 3)}. To add that from {complete.formatted_time}, "
             f"run restore with {user_option_name('tables')} and {user_option_name('backup')}={complete.name}."
         )
-    full_backup = next((each for each in finished if not each.is_partial and not each.reaches), None)
+    whole = (each for each in finished if not (each.is_partial or each.reaches or each.has_met_short_replica))
+    full_backup = next(whole, None)
     if latest.is_partial and full_backup:
         content = ", ".join(latest.selected_databases_or_tables) or "relational tables"
         warn(
@@ -147,7 +148,7 @@ def plan_restore(
         missing = needed - {database.name for database in backup.catalogue.databases}
         others = backup_files.list_backups(location, backup.cluster_folder).backups if missing else []
         for other in others:
-            if other.finished and needed <= {*other.databases}:
+            if other.finished and not other.has_met_short_replica and needed <= {*other.databases}:
                 option = f"{user_option_name('backup')}={other.name}"
                 error.add_remedy(f"The backup of {other.formatted_time} has it: run again with {option}.")
                 break

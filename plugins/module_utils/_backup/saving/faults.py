@@ -21,13 +21,20 @@ from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
 from ..refusals import ignore_failures
 from ..schema.items import Item
 
-ReadFindings = t.Callable[[], t.Iterable[Finding]]
 _COUNTING_SECONDS = 60.0
 REASONS_OF_ONE_TABLE = (*REFUSAL_REASONS, Reason.FORBIDDEN, Reason.RESOURCES, Reason.STATEMENT_TIMEOUT)
 _REMEDIES = {
     SHORT_REPLICA: "Playbook status prints the repair of a damaged replica.",
     UNREADABLE: "Make the table readable again (docs/en/backup.md, Incomplete backups).",
 }
+
+
+class LogCheck(t.NamedTuple):
+    """What the nodes' logs and the journal tell about wrong values, which no count shows."""
+
+    findings: t.Sequence[Finding] = ()
+    unread_starts: t.Sequence[float] = ()  # when the nodes whose logs could not be read have last started
+    warnings: t.Sequence[str] = ()
 
 
 class UnreadableTableError(TaskError):
@@ -53,19 +60,26 @@ def reading_table(table: Item) -> t.Iterator[None]:
 
 
 def name_doubtful_rows(table: Item) -> str:
-    """Return the key in `left_out` for a table that has a damaged or suspect replica."""
+    """Return the key in `left_out` for a table that has a replica with too few rows."""
     return f"some rows of {table.display_name}"
 
 
-def find_suspect_tables(backup: Backup, read_findings: ReadFindings) -> dict[str, str]:
-    """Return entries for `left_out` about the time series that may have wrong values, which no count shows."""
-    tables = [table for table in backup.catalogue.tables if table.series]
-    findings = read_findings() if tables else ()
+def name_doubtful_values(table: Item) -> str:
+    """Return the key in `left_out` for a table that has a suspect replica. All its rows may be there."""
+    return f"the right values of some devices of {table.display_name}"
+
+
+def is_doubted(table: Item, backup: Summary) -> bool:
+    return name_doubtful_rows(table) in backup.faults or name_doubtful_values(table) in backup.faults
+
+
+def describe_suspect_tables(backup: Backup, findings: t.Iterable[Finding]) -> dict[str, str]:
+    """Return entries for `left_out` about the time series that may have wrong values."""
     by_table = {finding.span.table_id: finding for finding in findings if finding.may_have_wrong_values}
     return {
-        name_doubtful_rows(table): f"{SHORT_REPLICA}; node {finding.node} is suspect, because {finding.evidence}"
-        for table in tables
-        if (finding := by_table.get(table.id))
+        name_doubtful_values(table): f"{SHORT_REPLICA}; node {finding.node} is suspect, because {finding.evidence}"
+        for table in backup.catalogue.tables
+        if table.series and (finding := by_table.get(table.id))
     }
 
 

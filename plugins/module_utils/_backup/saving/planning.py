@@ -25,7 +25,7 @@ from ..schema.functions_and_triggers import read_unsaved_pipes_and_publications
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import gaps
-from .faults import name_doubtful_rows
+from .faults import is_doubted
 from .rollbacks import may_have_rolled_back_since, omit_files_of_other_tables
 
 _DAY = 86400
@@ -210,7 +210,7 @@ def _add_parts_of_unread_series(
     destination: Destination, backup: Backup, previous: Summary, finished_backups: t.Sequence[Summary]
 ) -> Backup:
     """Let time series that the previous backup lacks or doubts go on from the last complete one."""
-    doubted = {table.id for table in backup.catalogue.tables if name_doubtful_rows(table) in previous.faults}
+    doubted = {table.id for table in backup.catalogue.tables if is_doubted(table, previous)}
     trusted = {table_id: parts for table_id, parts in backup.before.items() if table_id not in doubted}
     complete = _find_backup_to_reuse(destination, backup, [each for each in finished_backups if not each.faults])
     older = _add_reusable_parts(backup, complete).before

@@ -84,13 +84,13 @@ def make_backup(
     check_mode: bool = False,
     workers: Workers = NO_WORKERS,
     keeps_older: bool = False,
-    read_findings: faults.ReadFindings = tuple,
+    check_logs: t.Callable[[], faults.LogCheck] = faults.LogCheck,
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
     The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
     that one too. If the database refuses to read a table, which may have changed meanwhile, begin again once; then
-    leave it out. With `keeps_older`, remove not even unfinished backups. `read_findings` is called before and after
+    leave it out. With `keeps_older`, remove not even unfinished backups. `check_logs` is called before and after
     the rows of time series are read, because a node can be repaired or killed meanwhile.
     """
     attempt = partial(
@@ -100,7 +100,7 @@ def make_backup(
         options,
         say,
         secrets or {},
-        read_findings,
+        check_logs,
         check_mode,
         keeps_older,
         workers,
@@ -157,7 +157,7 @@ def _make_one_backup(
     options: BackupOptions,
     say: t.Callable[[str], None],
     secrets: Secrets,
-    read_findings: faults.ReadFindings,
+    check_logs: t.Callable[[], faults.LogCheck],
     check_mode: bool,
     keeps_older: bool,
     workers: Workers,
@@ -167,7 +167,13 @@ def _make_one_backup(
     warnings = list(limits.warnings)
     backup, is_begun = _plan_backup(destination, open_session, options, workers)
     _refuse_half_rebuilt_databases(backup)
-    backup.catalogue.left_out.update(faults.find_suspect_tables(backup, read_findings))
+    logs = faults.LogCheck()
+
+    def mark_suspect_tables(new: Backup) -> None:
+        nonlocal logs
+        if any(table.series for table in new.catalogue.tables):
+            logs = check_logs()
+            new.catalogue.left_out.update(faults.describe_suspect_tables(new, logs.findings))
 
     def remove_older(new: Backup) -> BackupResult:
         removed = retention.remove_old_backups(
@@ -179,10 +185,14 @@ def _make_one_backup(
             say=say,
             check_mode=check_mode,
             only_steps=keeps_older,
+            keeps_newest_before=logs.unread_starts,
         )
-        return BackupResult(new, is_begun, removed, warnings)
+        return BackupResult(new, is_begun, removed, [*warnings, *logs.warnings])
 
+    mark_suspect_tables(backup)
     if check_mode:
+        if backup.summary.faults:
+            warnings.append("a real run would make this backup, but then fail, because it would be incomplete.")
         return remove_older(backup)
     if not is_begun:
         mark_as_begun(destination, backup)
@@ -207,7 +217,7 @@ def _make_one_backup(
                 options,
                 say,
                 secrets,
-                read_findings,
+                check_logs,
                 check_mode,
                 keeps_older,
                 NO_WORKERS,
@@ -217,7 +227,7 @@ def _make_one_backup(
             save_identity(saved.folder)
         backup = saved
         # The workers have written the manifest, so this only fails the run and keeps the older backups.
-        backup.catalogue.left_out.update(faults.find_suspect_tables(backup, read_findings))
+        mark_suspect_tables(backup)
     else:
         with wait_for_settled_ranges(open_session, backup, say, warnings.append):
             backup = take.save_planned_backup(
@@ -228,7 +238,7 @@ def _make_one_backup(
                 say,
                 warnings.append,
                 skips_unreadable=skips_unreadable,
-                read_findings=read_findings,
+                mark_suspect_tables=mark_suspect_tables,
             )
     return remove_older(backup)
 

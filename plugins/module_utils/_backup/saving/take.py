@@ -52,7 +52,7 @@ def save_planned_backup(
     warn: t.Callable[[str], None],
     *,
     skips_unreadable: bool = False,
-    read_findings: faults.ReadFindings = tuple,
+    mark_suspect_tables: t.Callable[[Backup], None] = lambda _backup: None,
 ) -> Backup:
     """Save all rows that the older backup does not have, and return the finished backup.
 
@@ -75,7 +75,7 @@ def save_planned_backup(
         else:
             gone = changed_series.find_replaced_series(open_session, backup.catalogue)
             if not gone:
-                saved.catalogue.left_out.update(faults.find_suspect_tables(saved, read_findings))
+                mark_suspect_tables(saved)
                 saved.catalogue.left_out.update(faults.find_short_replicas(open_session, saved))
                 _raise_if_files_are_lost(destination, saved)
                 return _close_periods_and_finish(destination, saved, older)

@@ -207,7 +207,8 @@ def _build_check(
     compared = {*comparison.equal, *(replica.range for replica in comparison.short)}
     rows = sum(max(counts.values()) for counts in comparison.equal.values())
     coverage = Coverage(len(layout.ranges), len(compared), len({item.table for item in compared}), rows, len(logs))
-    check = ReplicaCheck(coverage, gaps=tuple(_list_gaps(observed, layout, comparison, len(compared), logs)))
+    gaps = tuple(_list_gaps(observed, layout, comparison, len(compared), logs))
+    check = ReplicaCheck(coverage, gaps=gaps, logged_nodes=tuple(logs))
     if not findings:
         return check
     sound_nodes = replica_damage.find_sound_nodes(findings, observed, layout)

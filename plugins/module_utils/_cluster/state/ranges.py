@@ -24,6 +24,11 @@ class Range:
     is_series: bool = False  # whether it holds time series; only known if a setting can keep it from being copied
     tables: tuple[str, ...] = ()  # all tables in it; only known if the database should have split it between them
 
+    @property
+    def is_of_dropped_database(self) -> bool:
+        """Whether the database still names the range's table, but no longer the table's database."""
+        return self.name not in ("", "system") and "." not in self.name
+
 
 @dataclass(frozen=True)
 class Replication:

@@ -55,6 +55,7 @@ class ReplicaCheck:
     gaps: tuple[str, ...] = ()  # what could not be checked, and why
     risks: t.Mapping[int, NodeRisk] = field(default_factory=dict)  # by node id, if there are findings
     tables_without_sound_replica: tuple[str, ...] = ()
+    logged_nodes: tuple[int, ...] = ()  # those whose log was read
 
     def __bool__(self) -> bool:
         return bool(self.coverage.ranges or self.findings or self.gaps)
@@ -91,6 +92,7 @@ class ReplicaCheck:
                 for node, risk in stored["risks"].items()
             },
             tuple(stored["tables_without_sound_replica"]),
+            tuple(stored["logged_nodes"]),
         )
 
 

@@ -32,6 +32,10 @@ from .volumes import old_stores
 from .volumes.identity import decommissioned_node_ids
 
 _LARGE_POLL_SECONDS = 15.0  # while so much is left that its transfer takes longer
+_DROPPED_DATABASE = (
+    "Some belong to a dropped database. Its time series cannot move until the database has deleted them, by default "
+    "after 25 hours. To shorten that, see docs/en/known-issues.md, Ranges of a dropped database."
+)
 
 
 def recommission_node(ctx: Context, step: NodeStep) -> None:
@@ -217,6 +221,8 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
     elif step.has(Trait.REMOVES_NODE):
         remedy += f" To keep the node, set {user_option_name('replicas')} to the old value."
     details = " ".join(known_causes) or f"These ranges do not move: {format_ranges_by_table(unmoved_ranges)}"
+    if not known_causes and any(item.is_of_dropped_database for item in unmoved_ranges):
+        details += f". {_DROPPED_DATABASE}"
     cause = (
         f"node {node_id} ({step.pod or 'no pod'}) still has {remaining} replicas, and none has moved for "
         f"{format_rounded_duration(limit)}. {details}"

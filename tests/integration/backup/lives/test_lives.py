@@ -29,6 +29,8 @@ FOUND = {
     "comment of a replaced index": [
         """COMMENT ON INDEX notes@"primary" IS 'orphaned'""",
         "ALTER TABLE notes ADD PRIMARY KEY (k)",
+        # The old index goes in the background. Until then, the database shows its comment on the new one.
+        "SHOW JOBS WHEN COMPLETE SELECT job_id FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE'",
     ],
     "partition with a quote": [
         """CREATE TABLE parts ("a""b (c)" INT4 PRIMARY KEY)""",

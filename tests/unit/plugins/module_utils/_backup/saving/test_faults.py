@@ -3,12 +3,14 @@
 """A backup that cannot read a table, or meets a damaged replica, fails and takes the place of no older one."""
 
 import itertools
+from dataclasses import replace
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, table_csv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import Fault, Finding
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Span
@@ -45,7 +47,7 @@ def database(directory, monkeypatch):
 def back_up(directory, database, keep=1, findings=(), **arguments):
     database.statements = []
     options = BackupOptions(name="orders", namespace="shop", keep=keep, parallel=1)
-    arguments.setdefault("read_findings", lambda: findings)
+    arguments.setdefault("check_logs", lambda: LogCheck(findings))
     return run.make_backup(directory, database.open_session, options, print, **arguments).backup
 
 
@@ -71,7 +73,9 @@ def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(dire
     rows = dict(database.rows)
     good = back_up(directory, database)
     database.rows[24_000, 1] = 1
-    with fails_with("sql", "node 2 is suspect, because it was killed"):
+    with fails_with(
+        "sql", "the right values of some devices of plant.meters", "node 2 is suspect, because it was killed"
+    ):
         back_up(directory, database, findings=[build_finding(METERS.id)])
     assert read_saved_rows(directory, good) == rows
     with fails_with("damaged", f"backup={good.name}"):
@@ -84,14 +88,14 @@ def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(dire
 
 @pytest.mark.parametrize("is_suspect_at_end", [True, False], ids=["killed meanwhile", "repaired meanwhile"])
 def test_node_that_is_suspect_during_a_part_of_the_backup_fails_it(directory, database, is_suspect_at_end):
-    def read_findings():
+    def check_logs():
         has_read_rows = database.count_statements(READ_ROWS) > 0
-        return [build_finding(METERS.id)] if has_read_rows == is_suspect_at_end else []
+        return LogCheck([build_finding(METERS.id)] * (has_read_rows == is_suspect_at_end))
 
     back_up(directory, database)
     database.rows[24_000, 1] = 1
     with fails_with("sql", "node 2 is suspect"):
-        back_up(directory, database, read_findings=read_findings)
+        back_up(directory, database, check_logs=check_logs)
     assert [bool(each.summary.faults) for each in read_all_backups(directory)] == [True, False]
 
 
@@ -110,6 +114,35 @@ def test_node_that_is_killed_while_workers_save_fails_the_run_and_the_older_back
     with fails_with("sql", "node 2 is suspect"):
         back_up(directory, database, findings=findings, workers=run.Workers(save=save))
     assert len(read_all_backups(directory)) == 2
+
+
+def test_last_backup_before_the_start_of_a_node_stays_while_its_log_cannot_be_read(directory, database):
+    back_up(directory, database, keep=None)
+    good = back_up(directory, database, keep=None)
+    for _backup in range(2):
+        newest = back_up(directory, database, check_logs=lambda: LogCheck(unread_starts=[good.seconds + 1]))
+        assert [each.name for each in read_all_backups(directory)] == [newest.name, good.name]
+    back_up(directory, database)
+    assert len(read_all_backups(directory)) == 1
+
+
+def test_check_mode_says_that_the_backup_of_a_suspect_replica_would_fail(directory, database):
+    back_up(directory, database)
+    options = BackupOptions(name="orders", namespace="shop", keep=1)
+    logs = LogCheck([build_finding(METERS.id)])
+    result = run.make_backup(directory, database.open_session, options, print, check_mode=True, check_logs=lambda: logs)
+    assert (result.removed, "then fail" in result.warnings[0]) == ([], True)
+
+
+def test_restore_proposes_no_backup_of_a_suspect_replica(directory, database):
+    good = back_up(directory, database)
+    with fails_with("sql"):
+        back_up(directory, database, findings=[build_finding(METERS.id)])
+    partial = replace(build_unfinished_backup(directory, 99, TABLE), asked={"databases": ["shop"]})
+    backup_files.finish_backup(directory, partial, {TABLE.id: ()})
+    warnings = []
+    choice.read_chosen_backup(directory, "orders", "latest", warnings.append, good.cluster["id"])
+    assert warnings[0].endswith(f"backup={good.name}.")
 
 
 @pytest.mark.parametrize("finding", [build_finding(METERS.id + 100), build_finding(METERS.id, Fault.SHORT)])

@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.run im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.operation_names import OperationName
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.engine_health import Store
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Operation
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.ranges import Range
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps import decommission
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import TaskError
@@ -155,6 +156,13 @@ def test_manual_decommission_is_not_undone_by_a_deploy_with_the_same_replicas(cl
     world = World(clock, 4)
     run_once(world, DecommissionTask, node="kw-1", state="decommissioned")
     assert run_once(world, options={"replicas": 4})["steps"] == [] and world.engine[2]["leaving"]
+
+
+@pytest.mark.parametrize(("name", "is_named"), [("meters", True), ("plant.meters", False), ("", False)])
+def test_stalled_decommission_names_a_dropped_database(clock, name, is_named):
+    ctx = draining_context(clock, {0: 7})
+    ctx.fixed_health = engine_health([Range(9, name, frozenset({1, 2, 5}), 3)])
+    assert ("dropped database" in failure(decommission.decommission_node, ctx, LAST, 5).msg) is is_named
 
 
 def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock):

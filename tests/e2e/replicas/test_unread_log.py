@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""On the real database: a node has wrong values, but a backup cannot read its log."""
+
+import re
+
+import pytest
+
+from tests.e2e.replicas.cluster import NAME, Site
+from tests.e2e.replicas.readings import TABLE
+from tests.e2e.replicas.wrong_values import mix_up_devices
+from tests.support.kind.kindlab import IMAGE, on_node
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("series", "backups"),
+    pytest.mark.part("replicas-faults"),
+    pytest.mark.needs("docker", "real"),
+]
+
+
+def set_mode_of_logs(place, mode):
+    files = f"{place.directory(NAME, 0)}/logs/TsEngine.2*"
+    on_node(place.kube_node_of_volume(NAME, 0), "sh", "-c", f"chmod {mode} {files}")
+
+
+def test_good_backup_stays_and_a_restore_of_the_later_one_warns(place):
+    site = Site(place, IMAGE, seed=1)
+    site.readings.write_history(10_000)
+    location = {"backup_location": place.home / "backups"}
+    site.must_play("backup", **location)
+    mix_up_devices(site, [0])
+    if site.check_replicas()["answer"] == "equal":
+        pytest.skip("this release does not mix up devices")
+    place.patch("configmap", f"{NAME}-journal", {"data": {f"findings-of-node-{place.node_id(NAME, 0)}": None}})
+    set_mode_of_logs(place, "200")
+    output = site.must_play("backup", backup_keep=1, **location)
+    assert (f"could not read the log of {NAME}-0" in output, "deleted backup" in output) == (True, False)
+    set_mode_of_logs(place, "644")
+    assert site.check_replicas()["nodes"]
+    output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_restored", **location)
+    assert re.search(rf"backup \S+ may have wrong values in {TABLE}", output)
