@@ -73,9 +73,7 @@ def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(dire
     rows = dict(database.rows)
     good = back_up(directory, database)
     database.rows[24_000, 1] = 1
-    with fails_with(
-        "sql", "the right values of some devices of plant.meters", "node 2 is suspect, because it was killed"
-    ):
+    with fails_with("sql", "the right values of some devices of plant.meters: they may have been read from a"):
         back_up(directory, database, findings=[build_finding(METERS.id)])
     assert read_saved_rows(directory, good) == rows
     with fails_with("damaged", f"backup={good.name}"):
