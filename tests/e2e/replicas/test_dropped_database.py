@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""On the real database: the ranges of a dropped database stall a scale in, and the manual's remedy ends that."""
+"""On the real database: a new node takes no ranges of a dropped database, and the manual's remedy ends that."""
 
 import pytest
 
 from tests.e2e.replicas.cluster import NAME, Site
-from tests.support.kind.kindlab import IMAGE, until
+from tests.support.kind.kindlab import IMAGE
 
 pytestmark = [
     pytest.mark.thorough,
@@ -15,22 +15,15 @@ pytestmark = [
 ]
 
 
-def test_stalled_scale_in_names_the_dropped_database_and_ends_with_a_short_time_to_live(place):
+def test_stalled_decommission_names_the_dropped_database_and_ends_with_a_short_time_to_live(place):
     site = Site(place, IMAGE, seed=1)
     site.readings.write_history(10_000)
-    site.must_play("scale", replicas=4)
-    leaving = place.node_id(NAME, 3)
-
-    def has_replica():
-        return any(leaving in nodes for nodes, _learners in site.readings.read_placement().values())
-
-    until("the new node has a replica of the time series", has_replica, 300, 2)
-    site.await_calm()
     site.readings.execute(f"DROP DATABASE {NAME} CASCADE")
     site.options["databases"] = []
-    has_succeeded, output = site.run(site.build_command("scale", replicas=3, stall_timeout=60))
+    site.must_play("scale", replicas=4)
+    has_succeeded, output = site.run(site.build_command("decommission", node=f"{NAME}-0", stall_timeout=60))
     if has_succeeded:
         pytest.skip("this release moves the ranges of a dropped database")
     assert "Some belong to a dropped database" in output
     site.readings.execute("ALTER RANGE default CONFIGURE ZONE USING gc.ttlseconds = 120")
-    site.must_play("scale", stall_timeout=300)
+    site.must_play("decommission", node=f"{NAME}-0", stall_timeout=300)

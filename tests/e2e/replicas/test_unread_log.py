@@ -19,9 +19,9 @@ pytestmark = [
 ]
 
 
-def set_mode_of_logs(place, mode):
-    files = f"{place.directory(NAME, 0)}/logs/TsEngine.2*"
-    on_node(place.kube_node_of_volume(NAME, 0), "sh", "-c", f"chmod {mode} {files}")
+def rename_in_store(place, old, new):
+    store = place.directory(NAME, 0)
+    on_node(place.kube_node_of_volume(NAME, 0), "mv", f"{store}/{old}", f"{store}/{new}")
 
 
 def test_good_backup_stays_and_a_restore_of_the_later_one_warns(place):
@@ -33,10 +33,10 @@ def test_good_backup_stays_and_a_restore_of_the_later_one_warns(place):
     if site.check_replicas()["answer"] == "equal":
         pytest.skip("this release does not mix up devices")
     place.patch("configmap", f"{NAME}-journal", {"data": {f"findings-of-node-{place.node_id(NAME, 0)}": None}})
-    set_mode_of_logs(place, "200")
+    rename_in_store(place, "logs", "hidden")
     output = site.must_play("backup", backup_keep=1, **location)
     assert (f"could not read the log of {NAME}-0" in output, "deleted backup" in output) == (True, False)
-    set_mode_of_logs(place, "644")
+    rename_in_store(place, "hidden", "logs")
     assert site.check_replicas()["nodes"]
     output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_restored", **location)
     assert re.search(rf"backup \S+ may have wrong values in {TABLE}", output)

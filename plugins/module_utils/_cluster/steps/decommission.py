@@ -33,8 +33,8 @@ from .volumes.identity import decommissioned_node_ids
 
 _LARGE_POLL_SECONDS = 15.0  # while so much is left that its transfer takes longer
 _DROPPED_DATABASE = (
-    "Some belong to a dropped database. Its time series cannot move until the database has deleted them, by default "
-    "after 25 hours. To shorten that, see docs/en/known-issues.md, Ranges of a dropped database."
+    "Some belong to a dropped database. New nodes refuse its time series until the database has deleted them, by "
+    "default after 25 hours. To shorten that, see docs/en/known-issues.md, Ranges of a dropped database."
 )
 
 
