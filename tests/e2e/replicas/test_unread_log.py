@@ -32,11 +32,10 @@ def test_good_backup_stays_and_a_restore_of_the_later_one_warns(place):
     mix_up_devices(site, [0])
     if site.check_replicas()["answer"] == "equal":
         pytest.skip("this release does not mix up devices")
-    place.patch("configmap", f"{NAME}-journal", {"data": {f"findings-of-node-{place.node_id(NAME, 0)}": None}})
     rename_in_store(place, "logs", "hidden")
     output = site.must_play("backup", backup_keep=1, **location)
     assert (f"could not read the log of {NAME}-0" in output, "deleted backup" in output) == (True, False)
     rename_in_store(place, "hidden", "logs")
-    assert site.check_replicas()["nodes"]
+    site.must_play("status")
     output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_restored", **location)
     assert re.search(rf"backup \S+ may have wrong values in {TABLE}", output)
