@@ -128,11 +128,9 @@ def test_check_mode_predicts_the_steps_of_a_removal(place):
 
 
 def test_rights_in_the_rbac_example_are_sufficient(place):
-    """All tests above ran with the rights of examples/rbac, and the API server refused no request."""
+    """All tests above ran with the rights of examples/rbac, and no request lacked a right."""
     asked = list(place.audit.since(place.born, user=place.user))
     assert len([request for request in asked if request.kind == "write"]) > 30
-    # The first dry runs of pods are refused with the same code, because their ServiceAccount does not exist yet.
-    refused = [request for request in asked if request.code == 403]
-    refused = [str(request) for request in refused if (request.kind, request.resource) != ("dry_run", "pods")]
+    refused = [str(request) for request in asked if request.lacks_right]
     # This one is optional: with it, a wrong cluster_domain is noticed early.
     assert [request for request in refused if "configmaps kube-system/coredns" not in request] == []

@@ -43,6 +43,7 @@ class Request:
     agent: str
     code: int
     uri: str
+    lacks_right: bool = False  # admission refuses with status 403 too
 
     def __str__(self) -> str:
         return f"{self.kind} {self.verb} {self.resource} {self.namespace}/{self.name} {self.code} ({self.uri})"
@@ -69,6 +70,7 @@ def parse_audit_event(event: dict[str, Any]) -> Request:
         agent=event.get("userAgent", ""),
         code=(event.get("responseStatus") or {}).get("code", 0),
         uri=event["requestURI"],
+        lacks_right=event.get("annotations", {}).get("authorization.k8s.io/decision") == "forbid",
     )
 
 
