@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import copy
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +35,7 @@ class Operation:
         after: number of nodes after it.
         ordinal: the pod whose claim or Kubernetes node is disturbed.
         begun: returns whether the operation has begun, seen from outside.
+        brief_runtime: a max_runtime that ends a run in the middle of it. A scale in checks the replicas before it begins.
     """
 
     name: str
@@ -42,6 +43,7 @@ class Operation:
     after: int
     ordinal: int
     begun: Callable[[Bed], bool]
+    brief_runtime: str = "5"
 
 
 OPERATIONS = {
@@ -50,7 +52,7 @@ OPERATIONS = {
         Operation("deploy", 0, 3, 1, lambda bed: bool(bed.place.get("pod", bed.pod(1)))),
         Operation("upgrade", 3, 3, 1, lambda bed: bed.template_image() == bed.image),
         Operation("scale_out", 3, 4, 1, lambda bed: bed.size() == 4),
-        Operation("scale_in", 4, 3, 3, lambda bed: bed.place.row_of(NAME, 3).get("is_decommissioning") == "true"),
+        Operation("scale_in", 4, 3, 3, lambda bed: bed.place.row_of(NAME, 3).get("is_decommissioning") == "true", brief_runtime="30"),
     )
 }  # fmt: skip
 
@@ -63,7 +65,7 @@ class Kind:
         network: faults of requests, in all runs but the last.
         injectors: other faults, for the first run, the second run and so on.
         clocks: difference of the clock of the run's machine, for each run.
-        first: options for the first run only.
+        interrupted: whether max_runtime ends the first run.
         smooth: whether the run must succeed in spite of the fault.
         disturbs: whether the fault stops database nodes or the connections to them.
         whole: whether it disturbs the whole Kubernetes cluster.
@@ -74,7 +76,7 @@ class Kind:
     network: Callable[[], Network] = Network
     injectors: tuple[Injector, ...] = ()
     clocks: tuple[str, ...] = ()
-    first: Mapping[str, Any] = field(default_factory=dict)
+    interrupted: bool = False
     smooth: bool = False
     disturbs: bool = False
     whole: bool = False
@@ -200,7 +202,7 @@ class Bed:
             for turn in range(1 + AGAIN):
                 clock = kind.clocks[min(turn, len(kind.clocks) - 1)] if kind.clocks else ""
                 self.network.resting = turn == AGAIN
-                options = {} if turn else kind.first
+                options = {"max_runtime": operation.brief_runtime} if kind.interrupted and not turn else {}
                 running = pool.submit(self.run, self.network, clock, kind.whole and not turn, **options)
                 if turn < len(kind.injectors):
                     try:

@@ -30,7 +30,7 @@ KINDS = (
     Kind("clock-behind", clocks=("-10m",), injectors=(injectors.describe_clock_behind,), smooth=True),
     Kind(
         "clocks-apart", clocks=("-10m", "+10m"), injectors=(injectors.stall_decommission, injectors.resume_decommission), smooth=True,
-        first={"max_runtime": "5"},
+        interrupted=True,
     ),
     # Without an API server a Service keeps sending clients to a pod that stops, so a retry can fail.
     Kind("whole-api-server", injectors=(injectors.restart_api_server,), whole=True, disturbs=True),
