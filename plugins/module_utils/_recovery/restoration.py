@@ -54,9 +54,8 @@ def restore(
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
-    if any(table.item.series for table in plan.tables) and read_cluster_id(task.client, names) == backup.cluster["id"]:
-        for warning in warn_of_backup_after_finding(task.client, names, plan):
-            task.warn_at_once(warning)
+    for warning in _describe_suspect_tables(task, plan):
+        task.warn_at_once(warning)
     with task.protect(backup):
         result = _check_files_and_restore(task, guard, open_session, plan)
     if leftovers:
@@ -68,6 +67,17 @@ def restore(
     if not identity.has_identity(location, backup.folder):
         return result | {"identity": "none"}
     return result | {"identity": "wrong_key" if task.options.key else "closed"}
+
+
+def _describe_suspect_tables(task: BackupTask[RestoreOptions], plan: RestorePlan) -> list[str]:
+    """Return warnings from the findings of the cluster that has made the backup, which need not be the target."""
+    if not any(table.item.series for table in plan.tables):
+        return []
+    cluster = plan.backup.cluster
+    names = Names(cluster["name"], cluster.get("namespace") or task.names.namespace)
+    if read_cluster_id(task.client, names) != cluster["id"]:
+        return []
+    return warn_of_backup_after_finding(task.client, names, plan)
 
 
 def _open_identity(task: BackupTask[RestoreOptions], backup: Backup) -> identity.Identity | None:
@@ -167,6 +177,8 @@ def _record_verification(task: BackupTask[RestoreOptions], plan: RestorePlan, ta
     if backup.reaches or len(tables) != len(plan.tables) or {each.item.id for each in plan.tables} != set(backup.parts):
         return
     is_same = all(table["same"] for table in tables)
+    if is_same and _describe_suspect_tables(task, plan):
+        return  # or retention would prefer it to a backup with the right values
     verification = {
         "good": is_same,
         "at": format_utc(),

@@ -75,7 +75,7 @@ def _check_logs_of_nodes(ctx: Context) -> LogCheck:
     pods = join_first_few([find_pod_of_node(observed, node.id) or f"node {node.id}" for node in unread], 5)
     warning = (
         f"{ctx.names.name}: this backup could not read the log of {pods} (logs/TsEngine.*.log in its store), {_RISK} "
-        "The last complete backup from before that node's start is not deleted."
+        "The oldest complete backup stays, and so does the last one before that node's latest start."
     )
     starts = [start for node in unread if (start := to_unix_time(node.started_at))]
     return LogCheck(check.findings, starts, [warning])

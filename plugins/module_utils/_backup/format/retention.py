@@ -59,6 +59,7 @@ def remove_old_backups(
         check_mode: Only name those that would go if `new_backup` were complete.
         only_steps: Remove nothing but the steps that have led to `new_backup`.
         keeps_newest_before: Unix times since which values may be wrong. The last complete backup before each stays.
+            So does the oldest one, because the values may have been wrong before these times too.
     """
     removed = []
     new = new_backup.summary
@@ -112,6 +113,8 @@ def _find_outdated_backups(
     # Another run may have finished a newer backup meanwhile.
     kept = {backup.folder for backup in (new, *complete[:1], *verified[:1])}
     kept |= {next((backup.folder for backup in complete if backup.seconds < since), "") for since in doubts}
+    if doubts:
+        kept |= {backup.folder for backup in complete[-1:]}
     positions = itertools.accumulate((not backup.faults for backup in whole), initial=0)
     for position, backup in zip(positions, whole, strict=False):
         if backup.folder in kept:

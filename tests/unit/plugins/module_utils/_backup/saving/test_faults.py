@@ -115,13 +115,20 @@ def test_node_that_is_killed_while_workers_save_fails_the_run_and_the_older_back
 
 
 def test_last_backup_before_the_start_of_a_node_stays_while_its_log_cannot_be_read(directory, database):
-    back_up(directory, database, keep=None)
-    good = back_up(directory, database, keep=None)
+    oldest, _unneeded, good = (back_up(directory, database, keep=None) for _backup in range(3))
     for _backup in range(2):
         newest = back_up(directory, database, check_logs=lambda: LogCheck(unread_starts=[good.seconds + 1]))
-        assert [each.name for each in read_all_backups(directory)] == [newest.name, good.name]
+        assert [each.name for each in read_all_backups(directory)] == [newest.name, good.name, oldest.name]
     back_up(directory, database)
     assert len(read_all_backups(directory)) == 1
+
+
+def test_good_backup_outlasts_further_starts_of_a_node_whose_log_cannot_be_read(directory, database):
+    good = newest = back_up(directory, database)
+    for _start in range(3):
+        logs = LogCheck(unread_starts=[newest.seconds + 1])
+        newest = back_up(directory, database, check_logs=lambda logs=logs: logs)
+    assert read_all_backups(directory)[-1].name == good.name
 
 
 def test_check_mode_says_that_the_backup_of_a_suspect_replica_would_fail(directory, database):
