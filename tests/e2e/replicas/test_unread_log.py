@@ -39,6 +39,6 @@ def test_good_backup_stays_and_a_restore_of_the_later_one_warns(place):
     site.must_play("status")
     output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_restored", **location)
     assert re.search(rf"backup \S+ may have wrong values in {TABLE}", output)
-    output = site.must_play("verify_backup", **location)
+    output = site.must_play("verify_backup", verify_namespace=place.namespace, **location)
     assert re.search(rf"backup \S+ may have wrong values in {TABLE}", output)
     assert not list(location["backup_location"].rglob("verified-*.json"))
