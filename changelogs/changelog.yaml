@@ -967,8 +967,9 @@ releases:
       - kaiwudb_cluster - a new ``ca_certificate`` without ``ca_key`` changes nothing
         and gets a warning. Without the key, a run no longer returns to the CA that
         the collection had created earlier.
-      - kaiwudb_restore - warns if the backup was made after a fault that may have
-        given a time series wrong values.
+      - kaiwudb_restore - ``latest`` is refused for a time series that may have had
+        wrong values during that backup, also after the repair. The message names
+        the last complete backup.
       - kaiwudb_sql - YAML changes values without quotes, such as ``012`` and ``NO``.
         Such a placeholder is now refused if a pending file uses it; only the numbers
         0 to 7 need no quotes. Such a baseline is refused if it may stand for another

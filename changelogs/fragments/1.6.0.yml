@@ -27,7 +27,7 @@ bugfixes:
   - A scale in could succeed and wipe the leaving node although a replica of a time series had arrived empty.
   - A backup could take an empty replica for deleted rows, and then delete the backups that had them.
   - A backup of a time series with a suspect replica now fails, and deletes no older backup. The module reads the nodes' logs for that, and the pods of scheduled backups mount the journal.
-  - kaiwudb_restore - warns if the backup was made after a fault that may have given a time series wrong values.
+  - kaiwudb_restore - ``latest`` is refused for a time series that may have had wrong values during that backup, also after the repair. The message names the last complete backup.
   - The gate ``space`` counts the temporary copy of a range, and watches the receivers during the move.
   - When a node was replaced, its new claim could take any free volume of the same class. The claims of new clusters select the cluster's own local volumes.
     For older clusters, the run refuses if that would happen.

@@ -110,7 +110,7 @@ backups:
       description: What the backup does not contain, each with the reason.
       type: dict
     lacks:
-      description: The tables or rows that could not be read. Such a backup does not count as the newest one.
+      description: The tables or rows that could not be read, or that may have wrong values. Such a backup does not count as the newest one.
       type: list
       elements: str
       version_added: 1.6.0

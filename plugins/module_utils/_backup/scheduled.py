@@ -27,7 +27,7 @@ from .._common.errors import Reason, TaskError
 from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
-from .._engine.findings import parse_findings
+from .._engine.suspect_periods import list_periods
 from .._kube.client import Client
 from .._sql.direct import Address
 from .._sql.login import open_logged_in_session
@@ -163,7 +163,7 @@ def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[BackupOptions, Dest
 
 def _read_findings() -> LogCheck:
     """Return what checks of replicas have stored. This pod cannot read the nodes' logs."""
-    return LogCheck(parse_findings(_read_mounted_files(JOURNAL), time.time()))
+    return LogCheck(list_periods(_read_mounted_files(JOURNAL), time.time()))
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:

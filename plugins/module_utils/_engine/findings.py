@@ -86,19 +86,28 @@ def format_entry(findings: t.Sequence[Finding]) -> str:
 
 def parse_findings(entries: t.Mapping[str, str], now: float) -> list[Finding]:
     """Return the findings in the entries of the ConfigMap, without invalid and accepted ones."""
+    return omit_accepted(parse_all_findings(entries), entries, now)
+
+
+def parse_all_findings(entries: t.Mapping[str, str]) -> list[Finding]:
     findings = []
     for entry in (stored_format.parse_json_dict(text) for key, text in entries.items() if key.startswith(KEY_PREFIX)):
         stored_format.get_supported_format_number(entry, FORMAT, "a finding about replicas")
         with suppress(KeyError, TypeError, ValueError):
             findings += [Finding.from_dict(stored) for stored in entry["findings"]]
-    return omit_accepted(findings, entries, now)
+    return findings
+
+
+def read_time_of_acceptance(entries: t.Mapping[str, str], now: float) -> float:
+    """Return the Unix time up to which a user has accepted wrong values. A time in the future accepts nothing."""
+    accepted = to_unix_time(entries.get(_ACCEPTED)) or 0.0
+    return accepted if accepted <= now else 0.0
 
 
 def omit_accepted(findings: t.Iterable[Finding], entries: t.Mapping[str, str], now: float) -> list[Finding]:
     """Return the findings without those about wrong values that a user has corrected or accepted.
 
-    Nothing else ends them if no sound replica is left. A time in the future accepts nothing.
+    Nothing else ends them if no sound replica is left.
     """
-    accepted = to_unix_time(entries.get(_ACCEPTED)) or 0.0
-    is_valid = accepted <= now
-    return [item for item in findings if not (is_valid and item.may_have_wrong_values and item.since <= accepted)]
+    accepted = read_time_of_acceptance(entries, now)
+    return [item for item in findings if not (item.may_have_wrong_values and item.since <= accepted)]

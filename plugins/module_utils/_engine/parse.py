@@ -12,7 +12,7 @@ import csv
 import io
 import re
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple, TypeAlias
 
 from .._kube.errors import ExecResult
@@ -87,6 +87,7 @@ class NodeRow:
     gossiped_replicas: int | None = None
     is_decommissioning: bool | None = None
     is_draining: bool | None = None
+    seen_at: float | None = field(default=None, compare=False)  # when this was read, by the database's clock
 
     @property
     def is_up(self) -> bool:
@@ -164,7 +165,7 @@ def build_node_rows(liveness: Iterable[Row], nodes: Iterable[Row]) -> list[NodeR
             "is_decommissioning": row.get("decommissioning"),
             "is_draining": row.get("draining"),
         }
-        merged.append(_build_node_row(node | status_columns))
+        merged.append(replace(_build_node_row(node | status_columns), seen_at=float(row["now"] or 0)))
     return sorted(merged, key=lambda node: node.id)
 
 

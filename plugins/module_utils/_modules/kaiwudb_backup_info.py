@@ -6,11 +6,13 @@ from __future__ import annotations
 
 import time
 import typing as t
+from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
 from .._backup.format import backup_files, budget, lost_files, predecessors
 from .._backup.format.summary import Summary, backup_to_dict
+from .._backup.format.suspect_backups import list_backups_with_doubts, read_no_periods
 from .._backup.restoring.choice import explain_missing_backups
 from .._backup.storage.destination import open_destination
 from .._cluster.run import lost_cluster
@@ -26,6 +28,7 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS, read_connection_options
 from .._kube.errors import KubeError
 from .._recovery.restoration import read_cluster_id
+from .._recovery.suspect_replicas import read_suspect_periods
 from .backups import LOCATION
 from .module import ArgumentSpec, Module, Result
 
@@ -42,10 +45,11 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     params = module.params
     limits = [parse_duration_option(option, params[option]) for option in ("max_age", "max_verified_age")]
     location = open_destination(params)
-    all_backups, unreadable = backup_files.list_backups(location, params["cluster"] or "")
+    client = _create_optional_kube_client(module)
+    read_periods = partial(read_suspect_periods, client) if client else read_no_periods
+    all_backups, unreadable = list_backups_with_doubts(location, params["cluster"] or "", read_periods)
     unreadable |= lost_files.find_backups_with_lost_files(location, all_backups)
     all_backups = [backup for backup in all_backups if backup.folder not in unreadable]
-    client = _create_optional_kube_client(module)
     namesakes = _list_other_clusters_with_same_name(all_backups, params, client)
     finished = [backup for backup in all_backups if backup.finished and backup.cluster_folder not in namesakes]
     complete = [backup for backup in finished if not backup.faults]

@@ -62,7 +62,11 @@ def run_module(module: AnsibleModule, call: ModuleCall) -> Result:
     databases, tables = (parse_old_and_new_names(option, params[option]) for option in ("databases", "tables"))
     task = build_backup_task(module, call, RestoreOptions.from_arguments(params))
     own_id = restoration.read_cluster_id(task.client, task.names)
-    backup = read_chosen_backup(task.location, *choose_cluster_and_backup(task.options), module.warn, own_id)
+    cluster, name = choose_cluster_and_backup(task.options)
+    selected = list(databases or tables or ())
+    backup = read_chosen_backup(
+        task.location, cluster, name, task.warn_at_once, own_id, task.read_suspect_periods, selected
+    )
     return restoration.restore(task, backup, databases=databases, tables=tables)
 
 

@@ -36,7 +36,7 @@ from .._common.errors import Reason, Refusal, TaskError
 from .._common.log import suppress
 from .._common.quantities import format_bytes
 from .._common.times import format_duration
-from .._common.wording import pluralize, user_option_name
+from .._common.wording import join_first_few, pluralize, user_option_name
 from . import restoration
 from .task import BackupTask, ChangeCluster, Result
 
@@ -120,7 +120,9 @@ class Drill:
         cluster, name = choice.choose_cluster_and_backup(
             replace(task.options, cluster=task.options.cluster or own_folder)
         )
-        backup = choice.read_chosen_backup(task.location, cluster, name, task.warn, "")
+        backup = choice.read_chosen_backup(
+            task.location, cluster, name, task.warn_at_once, "", task.read_suspect_periods
+        )
         is_left, order = self._find_earlier_drill()
         begun = self._read_backup_to_continue(order, backup, is_chosen=name != LATEST)
         if task.call.check:
@@ -166,6 +168,8 @@ class Drill:
         """Return the backup that workers have begun to load, if it is the wanted one or was the latest one then."""
         if order is None or self.time_limit is not None or (is_chosen and order.backup != wanted.folder):
             return None
+        if order.backup == wanted.folder:
+            return wanted
         backups = backup_files.list_backups(self.task.location, wanted.cluster_folder).backups
         if any(each.folder == order.backup for each in backups):
             return backup_files.read_backup(self.task.location, order.backup)
@@ -255,6 +259,8 @@ def describe_proof(name: str, backup: Backup, restored: Result, creation_seconds
             "Their other files exist, but were not read"
         )
     msg = f"{name}: verified backup {backup.folder}, as of {backup.formatted_time}: {extent}"
+    if doubted := list(backup.summary.doubted_tables):
+        msg += f". BUT it may have saved wrong or too few values of {join_first_few(doubted, 3)}"
     lines.append(_IDENTITY_LINES[restored["identity"]].format(key=key))
     if creation_seconds is not None and (sampled or not total):
         opening = creation_seconds + restored["seconds"] - restored["history_seconds"]

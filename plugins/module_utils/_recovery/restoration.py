@@ -28,7 +28,6 @@ from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.errors import KubeError
 from . import workers
-from .suspect_replicas import warn_of_backup_after_finding
 from .task import BackupTask, Result
 
 
@@ -48,14 +47,13 @@ def restore(
     saved_identity = _open_identity(task, backup)
     if saved_identity:
         backup = saved_identity.add_to(backup)
-    plan = replace(choice.plan_restore(location, backup, databases, tables, task.options.include), limits=limits)
+    plan = choice.plan_restore(location, backup, databases, tables, task.options.include, task.read_suspect_periods)
+    plan = replace(plan, limits=limits)
     open_session = task.connect(names)
     with RetryingSession(open_session) as session:
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
-    for warning in _describe_suspect_tables(task, plan):
-        task.warn_at_once(warning)
     with task.protect(backup):
         result = _check_files_and_restore(task, guard, open_session, plan)
     if leftovers:
@@ -67,17 +65,6 @@ def restore(
     if not identity.has_identity(location, backup.folder):
         return result | {"identity": "none"}
     return result | {"identity": "wrong_key" if task.options.key else "closed"}
-
-
-def _describe_suspect_tables(task: BackupTask[RestoreOptions], plan: RestorePlan) -> list[str]:
-    """Return warnings from the findings of the cluster that has made the backup, which need not be the target."""
-    if not any(table.item.series for table in plan.tables):
-        return []
-    cluster = plan.backup.cluster
-    names = Names(cluster["name"], cluster.get("namespace") or task.names.namespace)
-    if read_cluster_id(task.client, names) != cluster["id"]:
-        return []
-    return warn_of_backup_after_finding(task.client, names, plan)
 
 
 def _open_identity(task: BackupTask[RestoreOptions], backup: Backup) -> identity.Identity | None:
@@ -177,8 +164,6 @@ def _record_verification(task: BackupTask[RestoreOptions], plan: RestorePlan, ta
     if backup.reaches or len(tables) != len(plan.tables) or {each.item.id for each in plan.tables} != set(backup.parts):
         return
     is_same = all(table["same"] for table in tables)
-    if is_same and _describe_suspect_tables(task, plan):
-        return  # or retention would prefer it to a backup with the right values
     verification = {
         "good": is_same,
         "at": format_utc(),

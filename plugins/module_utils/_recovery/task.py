@@ -17,8 +17,10 @@ from .._backup.storage.destination import Destination
 from .._cluster.spec.names import Names
 from .._cluster.spec.options import Options
 from .._common.call import ModuleCall
+from .._engine.suspect_periods import SuspectPeriod
 from .._kube.client import Client
 from .._sql.psycopg_session import WireSession
+from . import suspect_replicas
 
 Options_co = t.TypeVar("Options_co", bound=CommonOptions, covariant=True)
 Result = dict[str, t.Any]
@@ -42,6 +44,9 @@ class BackupTask(t.Generic[Options_co]):
         """Also show a warning now. Ansible prints warnings only at the end, which may be days away."""
         self.call.show(text)
         self.warn(text)
+
+    def read_suspect_periods(self, cluster: t.Mapping[str, str]) -> list[SuspectPeriod]:
+        return suspect_replicas.read_suspect_periods(self.client, cluster)
 
     def protect(self, backup: Backup) -> t.ContextManager[None]:
         """Keep pruning away from a backup while this task reads it."""

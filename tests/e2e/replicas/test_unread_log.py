@@ -24,7 +24,17 @@ def rename_in_store(place, old, new):
     on_node(place.kube_node_of_volume(NAME, 0), "mv", f"{store}/{old}", f"{store}/{new}")
 
 
-def test_good_backup_stays_and_a_restore_of_the_later_one_warns(place):
+def assert_latest_is_refused(site, playbook, good, **options):
+    has_succeeded, output = site.run(site.build_command(playbook, **options))
+    assert (has_succeeded, f"kaiwudb_restore_backup={good}" in output) == (False, True)
+
+
+def read_totals(site, table):
+    rows = site.readings.execute(f"SELECT device, count(reading), sum(reading) FROM {table} GROUP BY device")
+    return {device: (count, total) for device, count, total in rows}
+
+
+def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(place):
     site = Site(place, IMAGE, seed=1)
     site.readings.write_history(10_000)
     location = {"backup_location": place.home / "backups"}
@@ -37,8 +47,18 @@ def test_good_backup_stays_and_a_restore_of_the_later_one_warns(place):
     assert (f"could not read the log of {NAME}-0" in output, "deleted backup" in output) == (True, False)
     rename_in_store(place, "hidden", "logs")
     site.must_play("status")
-    output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_restored", **location)
-    assert re.search(rf"backup \S+ may have wrong values in {TABLE}", output)
-    output = site.must_play("verify_backup", verify_namespace=place.namespace, **location)
-    assert re.search(rf"backup \S+ may have wrong values in {TABLE}", output)
-    assert not list(location["backup_location"].rglob("verified-*.json"))
+    [good, wrong] = sorted(path.parent.name for path in location["backup_location"].rglob("manifest.json"))
+    assert_latest_is_refused(site, "verify_backup", good, verify_namespace=place.namespace, **location)
+
+    site.must_play("replace_node", node=f"{NAME}-0")
+    assert_latest_is_refused(site, "restore", good, restore_tables=f"{TABLE}={TABLE}_latest", **location)
+    assert re.search(rf"{wrong} .*INCOMPLETE", site.must_play("backups", **location))
+    site.must_play("backup", **location)
+    assert [path.parent.name for path in location["backup_location"].rglob("suspect-*.json")] == [wrong]
+
+    place.patch("configmap", f"{NAME}-journal", {"data": {"suspect-periods": None}})
+    output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_wrong", restore_backup=wrong, **location)
+    assert f"backup {wrong} may have wrong or too few values in {TABLE}" in output
+    output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_latest", **location)
+    assert "may have wrong" not in output
+    assert read_totals(site, f"{TABLE}_latest") == site.readings.totals

@@ -10,6 +10,7 @@ Every backup has a folder `CLUSTER/BACKUP` with these files:
 - `summary.json` has what lists of backups show.
 - `identity.vault` has the CA and the passwords, if the user has given a key.
 - `verified-TIME.json` has the result of a complete restore. Earlier releases wrote it into the manifest.
+- `suspect-TIME.json` has further entries for `left_out`, about wrong values that were found later (`suspect_backups`).
 
 The rows are in `CLUSTER/files/BACKUP` (see `part_files`), so that a list of backups can skip them. Up to format 3 they
 were in `CLUSTER/BACKUP/data`.
@@ -45,10 +46,13 @@ SomeBackup = t.TypeVar("SomeBackup", bound=AnyBackup)
 
 _TIME_FORMAT = "%Y%m%dT%H%M%SZ"
 _VERIFICATION_PREFIX = "verified-"
+_SUSPICION_PREFIX = "suspect-"
 FILES_FOLDER = "files"
 REMOVAL_MARKER = "removed.json"  # marks a removed backup, some of whose files other backups still need
 _NAME = r"\d{8}T\d{6}Z-[0-9a-f]{4}"
-_RECORD = r"(begun|manifest|summary|dead|removed|verified-\w+)\.json|identity\.vault|restores/\d{8}T\d{6}Z-[^/]+"
+_RECORD = (
+    r"(begun|manifest|summary|dead|removed|(verified|suspect)-\w+)\.json|identity\.vault|restores/\d{8}T\d{6}Z-[^/]+"
+)
 _TABLE_FILE = r"\d+/[^/.]+(\.[0-9a-f]+)?\.(csv\.gz|marks|json|json\.gz)"
 _OWN_PATH = re.compile(rf"[^/]+/({_NAME}/({_RECORD}|data/{_TABLE_FILE})|{FILES_FOLDER}/{_NAME}/{_TABLE_FILE})")
 
@@ -208,6 +212,11 @@ def save_verification_result(destination: Destination, backup: Backup, verificat
         write_json(destination, f"{backup.folder}/{name}", verification)
 
 
+def mark_as_suspect(destination: Destination, backup: Summary, left_out: t.Mapping[str, str]) -> None:
+    name = f"{_SUSPICION_PREFIX}{format_backup_time(time.time())}.json"
+    write_json(destination, f"{backup.folder}/{name}", {"left_out": left_out})
+
+
 def mark_as_abandoned(destination: Destination, backup: Backup, explanation: str) -> None:
     write_json(destination, f"{backup.folder}/dead.json", {"why": explanation, "at": format_utc()})
 
@@ -313,6 +322,10 @@ def _read_summary(destination: Destination, folder: str, file_sizes: t.Mapping[s
     if verifications := [name for name in file_sizes if name.startswith(_VERIFICATION_PREFIX)]:
         with suppress(ValueError):
             summary = replace(summary, verified=read_json(destination, f"{folder}/{max(verifications)}"))
+    for name in sorted(name for name in file_sizes if name.startswith(_SUSPICION_PREFIX)):
+        with suppress(ValueError, KeyError, TypeError):
+            marker = read_json(destination, f"{folder}/{name}") or {}
+            summary = replace(summary, left_out=summary.left_out | marker["left_out"])
     return replace(summary, window=0) if "dead.json" in file_sizes else summary
 
 

@@ -26,10 +26,12 @@ from ..._common.errors import Reason, TaskError
 from ..._common.log import log_ignored_error, suppress
 from ..._common.times import format_exact_duration
 from ..._common.wording import join_first_few, pluralize
+from ..._engine.suspect_periods import SuspectPeriod
 from ..storage.destination import Destination, write_file_once
 from . import backup_files
 from .backup_files import Backup
 from .summary import AnyBackup, Summary
+from .suspect_backups import list_backups_with_doubts
 from .unneeded_files import delete_unneeded_files
 
 _MOST_EXPLAINED_BACKUPS = 3
@@ -48,6 +50,7 @@ def remove_old_backups(
     check_mode: bool = False,
     only_steps: bool = False,
     keeps_newest_before: t.Sequence[float] = (),
+    suspect_periods: t.Sequence[SuspectPeriod] = (),
 ) -> list[str]:
     """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`. Say which, and return their names.
 
@@ -60,13 +63,16 @@ def remove_old_backups(
         only_steps: Remove nothing but the steps that have led to `new_backup`.
         keeps_newest_before: Unix times since which values may be wrong. The last complete backup before each stays.
             So does the oldest one, because the values may have been wrong before these times too.
+        suspect_periods: Of the cluster. Backups from these times count as having faults.
     """
     removed = []
     new = new_backup.summary
     if check_mode:
         new = replace(new, finished=new.formatted_time, reaches="")
     try:
-        backups, unreadable = backup_files.list_backups(destination, new.cluster_folder)
+        backups, unreadable = list_backups_with_doubts(
+            destination, new.cluster_folder, lambda _cluster: suspect_periods
+        )
         if unreadable:
             warn(join_first_few(list(unreadable.values()), _MOST_EXPLAINED_BACKUPS, " "))
         for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds, keeps_newest_before):

@@ -18,6 +18,9 @@ from ..schema.catalogue import NO_PAST
 # The beginnings of the reasons in `left_out` that make a backup incomplete.
 UNREADABLE = "no query can read it"
 SHORT_REPLICA = "they may have been read from a damaged replica"
+# With the second one, the name of a time series follows one of these in the key.
+DOUBTFUL_ROWS = "some rows of "
+DOUBTFUL_VALUES = "the right values of some devices of "
 
 
 class AnyBackup:
@@ -97,8 +100,17 @@ class Summary(AnyBackup):
         return {name: why for name, why in self.left_out.items() if why.startswith((UNREADABLE, SHORT_REPLICA))}
 
     @property
+    def doubted_tables(self) -> dict[str, str]:
+        """The time series that may have been read from a damaged replica, with the causes."""
+        return {
+            name.removeprefix(DOUBTFUL_ROWS).removeprefix(DOUBTFUL_VALUES): why.partition("; ")[2]
+            for name, why in self.left_out.items()
+            if why.startswith(SHORT_REPLICA)
+        }
+
+    @property
     def has_met_short_replica(self) -> bool:
-        return any(why.startswith(SHORT_REPLICA) for why in self.left_out.values())
+        return bool(self.doubted_tables)
 
     @property
     def is_partial(self) -> bool:

@@ -12,8 +12,10 @@ from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.wording import join_first_few, user_option_name
 from ..format import backup_files, predecessors
 from ..format.backup_files import Backup
-from ..format.summary import Summary
+from ..format.summary import UNREADABLE, Summary
+from ..format.suspect_backups import ReadPeriods, list_backups_with_doubts, read_no_periods
 from ..options import LATEST, RestoreOptions
+from ..schema.items import normalize_table_name
 from ..storage.destination import Destination, split_off_backup_folder
 from . import restore_plan
 
@@ -57,12 +59,20 @@ def select_backups_of_cluster(backups: t.Sequence[Summary], cluster: str, own_id
     return by_folder[others[0]]
 
 
-def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Show, own_id: str) -> Backup:
+def read_chosen_backup(
+    location: Destination,
+    cluster: str,
+    name: str,
+    warn: Show,
+    own_id: str,
+    read_periods: ReadPeriods = read_no_periods,
+    selected: t.Sequence[str] = (),
+) -> Backup:
     """Read a cluster's backup by its name or `latest`. Raise Refusal if it is missing, unfinished or damaged.
 
-    `own_id` is the id of the cluster to restore into.
+    `own_id` is the id of the cluster to restore into, and `selected` are the databases or tables, if not all.
     """
-    backups, unreadable = backup_files.list_backups(location, cluster)
+    backups, unreadable = list_backups_with_doubts(location, cluster, read_periods)
     finished = [backup for backup in backups if backup.finished]
     if name == LATEST:
         finished = select_backups_of_cluster(finished, cluster, own_id, warn)
@@ -70,6 +80,8 @@ def read_chosen_backup(location: Destination, cluster: str, name: str, warn: Sho
     else:
         candidate = find_backup_by_name_prefix(backups, name)
     if candidate and candidate.finished and (backup := backup_files.read_backup(location, candidate.folder)):
+        _report_damaged_replica(candidate, backups, selected, warn, is_named=name != LATEST)
+        backup.catalogue.left_out.update(candidate.faults)
         return replace(backup, verified=candidate.verified)
     for folder, explanation in unreadable.items():
         if name != LATEST and name in folder:
@@ -102,12 +114,10 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
             f"backup {finished[0].name} is newer than {latest.name}, but has only the values since {finished[0].reaches}. "
             f"To restore it instead, set {user_option_name('backup')} to its name."
         )
-    complete = next((each for each in finished if not (each.is_partial or each.reaches or each.faults)), None)
-    if latest.has_met_short_replica:
-        _refuse_backup_of_damaged_replica(latest, complete)
-    if latest.faults and complete:
+    complete = _find_latest_complete_backup(finished)
+    if complete and (lacking := [name for name, why in latest.faults.items() if why.startswith(UNREADABLE)]):
         warn(
-            f"the latest backup lacks {join_first_few(list(latest.faults), 3)}. To add that from {complete.formatted_time}, "
+            f"the latest backup lacks {join_first_few(lacking, 3)}. To add that from {complete.formatted_time}, "
             f"run restore with {user_option_name('tables')} and {user_option_name('backup')}={complete.name}."
         )
     whole = (each for each in finished if not (each.is_partial or each.reaches or each.has_met_short_replica))
@@ -121,13 +131,35 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
     return latest
 
 
-def _refuse_backup_of_damaged_replica(latest: Summary, complete: Summary | None) -> t.NoReturn:
+def _find_latest_complete_backup(backups: t.Iterable[Summary]) -> Summary | None:
+    return next(
+        (each for each in backups if each.finished and not (each.is_partial or each.reaches or each.faults)), None
+    )
+
+
+def _report_damaged_replica(
+    backup: Summary, backups: t.Sequence[Summary], selected: t.Sequence[str], warn: Show, *, is_named: bool
+) -> None:
+    """Raise Refusal if a selected table may have been read from a damaged replica. Only warn if the user has named it."""
+    names = {*selected, *map(normalize_table_name, selected)}
+    causes = {
+        table: cause
+        for table, cause in backup.doubted_tables.items()
+        if not names or names & {table, table.partition(".")[0]}
+    }
+    if not causes:
+        return
     option = user_option_name("backup")
-    remedy = f"To restore it as it is, set {option}={latest.name}."
+    tables, cause = join_first_few(list(causes), 3), next(iter(causes.values()))
+    problem = f"backup {backup.name} may have wrong or too few values in {tables}: {cause}"
+    complete = _find_latest_complete_backup(each for each in backups if each.cluster_folder == backup.cluster_folder)
+    remedy = "There is no complete backup of all databases."
     if complete:
-        remedy += f" For the latest complete backup ({complete.formatted_time}), set {option}={complete.name}."
-    problem = f"the latest backup has met a damaged replica, and may lack {join_first_few(list(latest.faults), 3)}"
-    raise Refusal(problem, Reason.DAMAGED, remedy, resumable=False)
+        remedy = f"For the latest complete backup ({complete.formatted_time}), set {option}={complete.name}."
+    if not is_named:
+        remedy += f" To use the latest one as it is, set {option}={backup.name}."
+        raise Refusal(problem, Reason.DAMAGED, remedy, resumable=False)
+    warn(f"{problem}. {remedy}")
 
 
 def plan_restore(
@@ -136,6 +168,7 @@ def plan_restore(
     databases: dict[str, str] | None,
     tables: dict[str, str] | None,
     include: t.Sequence[str],
+    read_periods: ReadPeriods = read_no_periods,
 ) -> restore_plan.RestorePlan:
     """Plan the restore of a backup, or of some of its databases or tables.
 
@@ -146,7 +179,7 @@ def plan_restore(
     except TaskError as error:
         needed = {name.partition(".")[0] for name in databases or tables or ()}
         missing = needed - {database.name for database in backup.catalogue.databases}
-        others = backup_files.list_backups(location, backup.cluster_folder).backups if missing else []
+        others = list_backups_with_doubts(location, backup.cluster_folder, read_periods).backups if missing else []
         for other in others:
             if other.finished and not other.has_met_short_replica and needed <= {*other.databases}:
                 option = f"{user_option_name('backup')}={other.name}"

@@ -20,6 +20,7 @@ from ..._common.wording import join_first_few, pluralize, user_option_name
 from ..._sql.objects.change import quote_identifier, quote_literal
 from ..._sql.statements import split_statements
 from ..._sql.table_names import TableName, list_table_names, rename_tables
+from ..format.summary import SHORT_REPLICA
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
 from ..refusals import catch_and_record_refusal, ignore_failures
 from ..schema.functions_and_triggers import ACTIVE_KINDS
@@ -338,4 +339,5 @@ def add_indexes_partitions_and_comments(session: RetryingSession, table: Restore
 
 
 def format_not_restored_warnings(left_out: t.Mapping[str, str]) -> list[str]:
-    return [f"not restored: {name} ({explanation})" for name, explanation in left_out.items()]
+    """Return warnings about all but damaged replicas, of which `choice` has warned if they concern this restore."""
+    return [f"not restored: {name} ({why})" for name, why in left_out.items() if not why.startswith(SHORT_REPLICA)]

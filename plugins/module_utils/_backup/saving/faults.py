@@ -13,10 +13,10 @@ from contextlib import contextmanager
 
 from ..._common.errors import Reason, TaskError
 from ..._common.wording import join_first_few
-from ..._engine.findings import Finding
 from ..._engine.replica_counts import SeriesRange, compare_replicas, read_layout
+from ..._engine.suspect_periods import SuspectPeriod
 from ..format.backup_files import Backup
-from ..format.summary import SHORT_REPLICA, UNREADABLE, Summary
+from ..format.summary import DOUBTFUL_ROWS, SHORT_REPLICA, UNREADABLE, Summary
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
 from ..refusals import ignore_failures
 from ..schema.items import Item
@@ -24,7 +24,7 @@ from ..schema.items import Item
 _COUNTING_SECONDS = 60.0
 REASONS_OF_ONE_TABLE = (*REFUSAL_REASONS, Reason.FORBIDDEN, Reason.RESOURCES, Reason.STATEMENT_TIMEOUT)
 _REMEDIES = {
-    SHORT_REPLICA: "Playbook status prints the repair of a damaged replica.",
+    SHORT_REPLICA: "Playbook status prints the repair of a damaged replica. After it, make a new backup.",
     UNREADABLE: "Make the table readable again (docs/en/backup.md, Incomplete backups).",
 }
 
@@ -32,7 +32,7 @@ _REMEDIES = {
 class LogCheck(t.NamedTuple):
     """What the nodes' logs and the journal tell about wrong values, which no count shows."""
 
-    findings: t.Sequence[Finding] = ()
+    periods: t.Sequence[SuspectPeriod] = ()
     unread_starts: t.Sequence[float] = ()  # when the nodes whose logs could not be read have last started
     warnings: t.Sequence[str] = ()
 
@@ -59,30 +59,6 @@ def reading_table(table: Item) -> t.Iterator[None]:
         raise UnreadableTableError(table, error) from error
 
 
-def name_doubtful_rows(table: Item) -> str:
-    """Return the key in `left_out` for a table that has a replica with too few rows."""
-    return f"some rows of {table.display_name}"
-
-
-def name_doubtful_values(table: Item) -> str:
-    """Return the key in `left_out` for a table that has a suspect replica. All its rows may be there."""
-    return f"the right values of some devices of {table.display_name}"
-
-
-def is_doubted(table: Item, backup: Summary) -> bool:
-    return name_doubtful_rows(table) in backup.faults or name_doubtful_values(table) in backup.faults
-
-
-def describe_suspect_tables(backup: Backup, findings: t.Iterable[Finding]) -> dict[str, str]:
-    """Return entries for `left_out` about the time series that may have wrong values."""
-    by_table = {finding.span.table_id: finding for finding in findings if finding.may_have_wrong_values}
-    return {
-        name_doubtful_values(table): f"{SHORT_REPLICA}; node {finding.node} is suspect, because {finding.evidence}"
-        for table in backup.catalogue.tables
-        if table.series and (finding := by_table.get(table.id))
-    }
-
-
 def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, str]:
     """Compare the replicas of the time series that a backup has just read. Return entries for its `left_out`.
 
@@ -106,8 +82,8 @@ def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, 
         random.shuffle(ranges)  # so that no range is left out by every backup
         comparison = compare_replicas(session.run_sql, sorted(ranges, key=rank), layout.live_nodes, _COUNTING_SECONDS)
         return {
-            name_doubtful_rows(tables[replica.range.span.table_id]): f"{SHORT_REPLICA}; node {replica.node} has "
-            f"{replica.rows:,} of {replica.expected_rows:,} rows of range {replica.range.id}"
+            f"{DOUBTFUL_ROWS}{tables[replica.range.span.table_id].display_name}": f"{SHORT_REPLICA}; "
+            f"node {replica.node} has {replica.rows:,} of {replica.expected_rows:,} rows of range {replica.range.id}"
             for replica in comparison.short
         }
     return {}

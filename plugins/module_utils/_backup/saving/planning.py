@@ -25,7 +25,6 @@ from ..schema.functions_and_triggers import read_unsaved_pipes_and_publications
 from ..schema.items import Item
 from ..storage.destination import Destination
 from . import gaps
-from .faults import is_doubted
 from .rollbacks import may_have_rolled_back_since, omit_files_of_other_tables
 
 _DAY = 86400
@@ -149,8 +148,7 @@ def _plan_new_backup(
         catalogue.left_out.update(unsaved)
         backup = replace(backup, window=read_gc_ttl_seconds(run_query), catalogue=catalogue)
         backup = _add_reusable_parts(backup, previous)
-        if previous and previous.summary.faults:
-            backup = _add_parts_of_unread_series(destination, backup, previous.summary, finished_backups)
+        backup = _add_parts_of_unread_series(destination, backup, finished_backups)
         return backup, previous_catalogue
 
     try:
@@ -207,10 +205,16 @@ def _add_reusable_parts(backup: Backup, previous_backup: Backup | None) -> Backu
 
 
 def _add_parts_of_unread_series(
-    destination: Destination, backup: Backup, previous: Summary, finished_backups: t.Sequence[Summary]
+    destination: Destination, backup: Backup, finished_backups: t.Sequence[Summary]
 ) -> Backup:
     """Let time series that the previous backup lacks or doubts go on from the last complete one."""
-    doubted = {table.id for table in backup.catalogue.tables if is_doubted(table, previous)}
+    previous = next((each for each in finished_backups if each.name == backup.follows), None)
+    if previous is None or not previous.faults:
+        return backup
+    names = previous.doubted_tables
+    # By id, because a table may have been renamed since.
+    saved = backup_files.read_backup(destination, previous.folder) if names else None
+    doubted = {table.id for table in (saved or backup).catalogue.tables if table.display_name in names}
     trusted = {table_id: parts for table_id, parts in backup.before.items() if table_id not in doubted}
     complete = _find_backup_to_reuse(destination, backup, [each for each in finished_backups if not each.faults])
     older = _add_reusable_parts(backup, complete).before

@@ -13,7 +13,7 @@ from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
 from ..._common.wording import user_option_name
-from ..format import backup_files, identity, retention
+from ..format import backup_files, identity, retention, suspect_backups
 from ..format.backup_files import Backup, mark_as_begun
 from ..format.predecessors import describe_cluster_of, find_hidden_backup
 from ..format.summary import Summary
@@ -169,11 +169,17 @@ def _make_one_backup(
     _refuse_half_rebuilt_databases(backup)
     logs = faults.LogCheck()
 
-    def mark_suspect_tables(new: Backup) -> None:
+    def read_logs(new: Backup) -> bool:
+        """Return whether the plan of the new backup is outdated by what they show."""
         nonlocal logs
         if any(table.series for table in new.catalogue.tables):
             logs = check_logs()
-            new.catalogue.left_out.update(faults.describe_suspect_tables(new, logs.findings))
+        has_marked = not check_mode and suspect_backups.mark_suspect_backups(destination, new, logs.periods)
+        return has_marked or any(period.has_ended and new.seconds <= period.until for period in logs.periods)
+
+    def mark_suspect_tables(new: Backup) -> None:
+        read_logs(new)
+        new.catalogue.left_out.update(suspect_backups.describe_suspect_tables(new, logs.periods))
 
     def remove_older(new: Backup) -> BackupResult:
         removed = retention.remove_old_backups(
@@ -186,10 +192,13 @@ def _make_one_backup(
             check_mode=check_mode,
             only_steps=keeps_older,
             keeps_newest_before=logs.unread_starts,
+            suspect_periods=logs.periods,
         )
         return BackupResult(new, is_begun, removed, [*warnings, *logs.warnings])
 
-    mark_suspect_tables(backup)
+    if read_logs(backup):
+        backup, is_begun = _plan_backup(destination, open_session, options, workers)
+    backup.catalogue.left_out.update(suspect_backups.describe_suspect_tables(backup, logs.periods))
     if check_mode:
         if backup.summary.faults:
             warnings.append("a real run would make this backup, but then fail, because it would be incomplete.")
@@ -226,7 +235,6 @@ def _make_one_backup(
         if saved.folder != backup.folder:
             save_identity(saved.folder)
         backup = saved
-        # The workers have written the manifest, so this only fails the run and keeps the older backups.
         mark_suspect_tables(backup)
     else:
         with wait_for_settled_ranges(open_session, backup, say, warnings.append):

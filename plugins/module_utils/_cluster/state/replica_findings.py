@@ -7,7 +7,9 @@ from __future__ import annotations
 import typing as t
 
 from ..._common.wording import join_first_few
+from ..._engine import suspect_periods
 from ..._engine.findings import KEY_PREFIX, Finding, format_entry, omit_accepted, parse_findings
+from ..._engine.suspect_periods import SuspectPeriod
 from .observed import Observed
 
 
@@ -28,10 +30,18 @@ def has_stored_findings(observed: Observed, node_id: int) -> bool:
     return f"{KEY_PREFIX}{node_id}" in _read_configmap(observed)
 
 
+def list_suspect_periods(observed: Observed, findings: t.Sequence[Finding]) -> list[SuspectPeriod]:
+    """Return the stored periods, and those of the stored findings and of these, which a check has just returned."""
+    # Backups have their times from the database's clock.
+    now = next((node.seen_at for node in observed.nodes or () if node.seen_at), observed.at.timestamp())
+    return suspect_periods.list_periods(_read_configmap(observed), now, findings)
+
+
 def build_changed_entries(observed: Observed, findings: t.Sequence[Finding]) -> dict[str, str | None]:
     """Return the entries of the ConfigMap that have to change to store exactly these findings. None deletes one."""
-    stored = {key: text for key, text in _read_configmap(observed).items() if key.startswith(KEY_PREFIX)}
-    entries: dict[str, str | None] = dict.fromkeys(stored)
+    stored = _read_configmap(observed)
+    entries: dict[str, str | None] = {key: None for key in stored if key.startswith(KEY_PREFIX)}
+    entries[suspect_periods.KEY] = suspect_periods.format_ended_periods(list_suspect_periods(observed, findings))
     for node in {finding.node for finding in findings}:
         entries[f"{KEY_PREFIX}{node}"] = format_entry([finding for finding in findings if finding.node == node])
     return {key: text for key, text in entries.items() if text != stored.get(key)}

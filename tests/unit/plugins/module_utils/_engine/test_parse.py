@@ -60,6 +60,10 @@ def test_availability_of_a_node_follows_from_its_liveness(liveness, available):
     assert [row.id for row in build_rows_from_gossip(**liveness) if row.is_available] == available
 
 
+def test_nodes_have_the_time_of_the_database():
+    assert {row.seen_at for row in build_rows_from_gossip(now="1795403763.5")} == {1795403763.5}
+
+
 def test_node_missing_in_gossip_nodes_is_listed_without_address_and_replicas():
     (gone,) = parse.build_node_rows(parse.parse_csv_rows(LIVENESS)[:1], [])
     assert gone == parse.NodeRow(4, is_available=True, is_live=False, is_decommissioning=True, is_draining=False)

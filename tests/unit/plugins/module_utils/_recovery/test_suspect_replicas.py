@@ -3,27 +3,34 @@
 """What backups and restores learn about wrong values in time series."""
 
 from dataclasses import replace
-from unittest.mock import Mock
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore_plan import plan_restore
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.replica_findings import (
+    list_suspect_periods,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import Fault, Finding, format_entry
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Span
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect_periods import (
+    KEY,
+    SuspectPeriod,
+    format_ended_periods,
+    list_periods,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import (
     check_logs,
-    warn_of_backup_after_finding,
+    read_suspect_periods,
 )
 
-from tests.support.backup.factories import build_unfinished_backup
-from tests.support.backup.meters import METERS
+from tests.support.cluster.factories import row
 from tests.support.cluster.runs import KW
-from tests.support.cluster.series_runs import read_status
+from tests.support.cluster.series_runs import read_status, repair, with_empty_replica
 from tests.support.cluster.series_world import SeriesWorld
 
 NAMES = Names(KW["name"], KW["namespace"])
@@ -39,14 +46,14 @@ def with_unnoticed_kill(clock):
 def test_backup_finds_a_suspect_node_that_no_check_has_seen(clock, check):
     world = with_unnoticed_kill(clock)
     logs = check_logs(world, NAMES, ModuleCall(check=check))
-    assert ([finding.node for finding in logs.findings], logs.warnings) == ([1], ())
+    assert ([period.node for period in logs.periods], logs.warnings) == ([1], ())
     assert ("findings-of-node-1" in world["ConfigMap/kw-journal"]["data"]) != check
     assert world.counted == 0
 
 
 def test_backup_of_a_healthy_cluster_finds_and_writes_nothing(clock):
     world = SeriesWorld(clock)
-    assert (check_logs(world, NAMES, ModuleCall()), world.writes) == (LogCheck(), [])
+    assert (check_logs(world, NAMES, ModuleCall()), world.writes) == (LogCheck([]), [])
 
 
 def test_backup_names_the_pod_whose_log_it_cannot_read(clock):
@@ -65,20 +72,59 @@ def test_backup_with_fewer_rights_warns_and_uses_the_stored_findings(clock, requ
     read_status(world)
     setattr(world, request_name, forbid)
     logs = check_logs(world, NAMES, ModuleCall())
-    assert [finding.node for finding in logs.findings] == [1]
+    assert [period.node for period in logs.periods] == [1]
     assert "this request is forbidden" in logs.warnings[0]
 
 
-@pytest.mark.parametrize(
-    ("table_id", "seconds_after_its_begin", "count"),
-    [(METERS.id, -60, 1), (METERS.id, 60, 1), (METERS.id, 600, 0), (METERS.id + 1, -60, 0)],
-)
-def test_restore_warns_of_a_backup_that_has_ended_after_a_fault(tmp_path, table_id, seconds_after_its_begin, count):
-    backup = build_unfinished_backup(Directory(str(tmp_path)), 1, METERS)
-    backup = replace(backup, finished=format_utc(backup.seconds + 300))
-    since = backup.seconds + seconds_after_its_begin
-    entry = format_entry([Finding(2, Fault.RISKY_START, "plant.meters", Span(table_id), since, "it was killed")])
-    client = Mock(get=Mock(return_value={"data": {"findings-of-node-2": entry}}))
-    plan = plan_restore(backup, None, {"plant.meters": "plant.restored"}, ())
-    warnings = warn_of_backup_after_finding(client, NAMES, plan)
-    assert ["may have wrong values in plant.meters" in warning for warning in warnings] == [True] * count
+def read_periods(world, **changes):
+    cluster_id = Journal.from_configmap(world["ConfigMap/kw-journal"]).cluster_id
+    return read_suspect_periods(world, {"name": NAMES.name, "namespace": NAMES.namespace, "id": cluster_id} | changes)
+
+
+def accept_values(world):
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(world.clock.time())
+
+
+@pytest.mark.parametrize("end", [lambda world: repair(world, "kw-0"), accept_values], ids=["repair", "acceptance"])
+def test_period_of_wrong_values_outlives_its_finding(clock, end):
+    world = with_unnoticed_kill(clock)
+    read_status(world)
+    [found] = read_periods(world)
+    assert not found.has_ended
+    clock.now += 100
+    end(world)
+    [ended] = read_periods(world)
+    assert (ended.table_id, ended.since) == (78, found.since)
+    assert ended.has_ended
+    assert ended.until >= found.since + 99
+    clock.now += 100
+    assert read_status(world)["replica_check"]["answer"] == "equal"
+    assert "findings-of-node-1" not in world["ConfigMap/kw-journal"]["data"]
+    assert read_periods(world) == check_logs(world, NAMES, ModuleCall()).periods == [ended]
+
+
+def test_period_ends_by_the_clock_of_the_database():
+    finding = Finding(2, Fault.RISKY_START, "plant.meters", Span(78), 100.0, "it was killed")
+    journal = {"data": {"findings-of-node-2": format_entry([finding])}}
+    observed = Observed(NAMES, nodes=(row(1, 0, seen_at=200.0),)).with_replaced_objects(
+        ConfigMap={NAMES.journal: journal}
+    )
+    assert [(period.since, period.until) for period in list_suspect_periods(observed, [])] == [(100.0, 200.0)]
+
+
+def test_periods_of_another_cluster_with_the_same_name_do_not_count(clock):
+    world = with_unnoticed_kill(clock)
+    read_status(world)
+    assert read_periods(world, id="another") == []
+
+
+def test_missing_rows_leave_no_period(clock):
+    world = with_empty_replica(clock)
+    assert (read_status(world)["replica_check"]["answer"], read_periods(world)) == ("damaged", [])
+
+
+def test_journal_keeps_the_last_periods_and_joins_those_that_overlap():
+    periods = [SuspectPeriod(78, "plant.meters", 1, "it was killed", since, since + 5) for since in range(0, 3000, 10)]
+    periods.append(replace(periods[-1], node=2, since=2992, until=4000))
+    stored = list_periods({KEY: format_ended_periods(periods)}, 5000)
+    assert stored == [*periods[100:299], replace(periods[299], until=4000)]

@@ -3,7 +3,9 @@
 """A backup that cannot read a table, or meets a damaged replica, fails and takes the place of no older one."""
 
 import itertools
+import math
 from dataclasses import replace
+from functools import partial
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, table_csv
@@ -12,30 +14,29 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restori
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import Fault, Finding
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Span
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect_periods import SuspectPeriod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
-from tests.support.backup.factories import TABLE, build_unfinished_backup, read_all_backups
+from tests.support.backup.factories import HOUR, TABLE, build_unfinished_backup, read_all_backups
 from tests.support.backup.meters import METERS, READ_ROWS, Database, read_saved_rows
 from tests.support.failures import fails_with
 
+FIRST_HOUR = 48
 UNREADABLE = SqlError("sql", "scanning column data fail")
 
 
 @pytest.fixture
 def database(directory, monkeypatch):
-    hours = itertools.count(48)
+    hours = itertools.count(FIRST_HOUR)
 
     def plan_backup(*_arguments):
         backup = build_unfinished_backup(directory, next(hours), METERS, TABLE)
         finished = [each for each in backup_files.list_backups(directory).backups if each.finished]
         backup = planning._add_reusable_parts(backup, planning._find_backup_to_reuse(directory, backup, finished))
-        if finished and finished[0].faults:
-            backup = planning._add_parts_of_unread_series(directory, backup, finished[0], finished)
-        return backup, False
+        return planning._add_parts_of_unread_series(directory, backup, finished), False
 
     monkeypatch.setattr(planning, "plan_backup", plan_backup)
+    monkeypatch.setattr(backup_files, "format_utc", lambda: "1970-01-02T00:00:00Z")  # so each ends at its moment
     monkeypatch.setattr(table_csv, "ROWS_PER_SLICE", 10)
     monkeypatch.setattr(replica_counts, "CONFIRM_SECONDS", 0)
     database = Database()
@@ -44,10 +45,10 @@ def database(directory, monkeypatch):
     return database
 
 
-def back_up(directory, database, keep=1, findings=(), **arguments):
+def back_up(directory, database, keep=1, periods=(), **arguments):
     database.statements = []
     options = BackupOptions(name="orders", namespace="shop", keep=keep, parallel=1)
-    arguments.setdefault("check_logs", lambda: LogCheck(findings))
+    arguments.setdefault("check_logs", lambda: LogCheck(periods))
     return run.make_backup(directory, database.open_session, options, print, **arguments).backup
 
 
@@ -65,8 +66,8 @@ def test_empty_replica_fails_the_backup_and_the_older_one_stays(directory, datab
     assert choice.read_chosen_backup(directory, "orders", short.name, print, good.cluster["id"]) == short
 
 
-def build_finding(table_id, fault=Fault.RISKY_START):
-    return Finding(2, fault, "plant.meters", Span(table_id), 0.0, "it was killed")
+def build_period(table_id, since=(FIRST_HOUR + 0.5) * HOUR, until=math.inf):
+    return SuspectPeriod(table_id, "plant.meters", 2, "it was killed", since, until)
 
 
 def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(directory, database):
@@ -74,7 +75,7 @@ def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(dire
     good = back_up(directory, database)
     database.rows[24_000, 1] = 1
     with fails_with("sql", "the right values of some devices of plant.meters: they may have been read from a"):
-        back_up(directory, database, findings=[build_finding(METERS.id)])
+        back_up(directory, database, periods=[build_period(METERS.id)])
     assert read_saved_rows(directory, good) == rows
     with fails_with("damaged", f"backup={good.name}"):
         choice.read_chosen_backup(directory, "orders", "latest", print, good.cluster["id"])
@@ -88,7 +89,7 @@ def test_suspect_replica_fails_the_backup_and_its_values_reach_no_later_one(dire
 def test_node_that_is_suspect_during_a_part_of_the_backup_fails_it(directory, database, is_suspect_at_end):
     def check_logs():
         has_read_rows = database.count_statements(READ_ROWS) > 0
-        return LogCheck([build_finding(METERS.id)] * (has_read_rows == is_suspect_at_end))
+        return LogCheck([build_period(METERS.id)] * (has_read_rows == is_suspect_at_end))
 
     back_up(directory, database)
     database.rows[24_000, 1] = 1
@@ -100,18 +101,18 @@ def test_node_that_is_suspect_during_a_part_of_the_backup_fails_it(directory, da
 def test_node_that_is_killed_while_workers_save_fails_the_run_and_the_older_backup_stays(
     directory, database, monkeypatch
 ):
-    findings = []
+    periods = []
 
     def save(backup):
         take.save_planned_backup(database.open_session, directory, backup, 1, print, print)
-        findings.append(build_finding(METERS.id))
+        periods.append(build_period(METERS.id, backup.seconds))
         return True
 
     back_up(directory, database)
     monkeypatch.setattr(backup_files.Backup, "share_count", 1)
     with fails_with("sql", "node 2 is suspect"):
-        back_up(directory, database, findings=findings, workers=run.Workers(save=save))
-    assert len(read_all_backups(directory)) == 2
+        back_up(directory, database, periods=periods, workers=run.Workers(save=save))
+    assert [bool(each.faults) for each in backup_files.list_backups(directory).backups] == [True, False]
 
 
 def test_last_backup_before_the_start_of_a_node_stays_while_its_log_cannot_be_read(directory, database):
@@ -134,7 +135,7 @@ def test_good_backup_outlasts_further_starts_of_a_node_whose_log_cannot_be_read(
 def test_check_mode_says_that_the_backup_of_a_suspect_replica_would_fail(directory, database):
     back_up(directory, database)
     options = BackupOptions(name="orders", namespace="shop", keep=1)
-    logs = LogCheck([build_finding(METERS.id)])
+    logs = LogCheck([build_period(METERS.id)])
     result = run.make_backup(directory, database.open_session, options, print, check_mode=True, check_logs=lambda: logs)
     assert (result.removed, "then fail" in result.warnings[0]) == ([], True)
 
@@ -142,7 +143,7 @@ def test_check_mode_says_that_the_backup_of_a_suspect_replica_would_fail(directo
 def test_restore_proposes_no_backup_of_a_suspect_replica(directory, database):
     good = back_up(directory, database)
     with fails_with("sql"):
-        back_up(directory, database, findings=[build_finding(METERS.id)])
+        back_up(directory, database, periods=[build_period(METERS.id)])
     partial = replace(build_unfinished_backup(directory, 99, TABLE), asked={"databases": ["shop"]})
     backup_files.finish_backup(directory, partial, {TABLE.id: ()})
     warnings = []
@@ -150,9 +151,86 @@ def test_restore_proposes_no_backup_of_a_suspect_replica(directory, database):
     assert warnings[0].endswith(f"backup={good.name}.")
 
 
-@pytest.mark.parametrize("finding", [build_finding(METERS.id + 100), build_finding(METERS.id, Fault.SHORT)])
-def test_finding_about_another_table_or_about_rows_that_are_back_fails_no_backup(directory, database, finding):
-    assert back_up(directory, database, findings=[finding]).summary.faults == {}
+@pytest.mark.parametrize("period", [build_period(METERS.id + 100), build_period(METERS.id, 0.0, 1.0)])
+def test_finding_about_another_table_or_of_the_past_fails_no_backup(directory, database, period):
+    assert back_up(directory, database, periods=[period]).summary.faults == {}
+
+
+@pytest.fixture
+def unnoticed(directory, database):
+    """Return a good backup, one with a wrong value that no sum shows, and the period that a later repair has ended."""
+    good = back_up(directory, database)
+    database.rows[24_000, 1], database.rows[24_060, 1] = 1, 2
+    wrong = back_up(directory, database, keep=None)
+    database.rows[24_000, 1], database.rows[24_060, 1] = 2, 1
+    return good, wrong, [build_period(METERS.id, good.seconds + 1, wrong.seconds + 1)]
+
+
+def test_backup_after_a_repair_reuses_nothing_of_one_that_did_not_know_of_the_fault(directory, database, unnoticed):
+    _good, wrong, periods = unnoticed
+    repaired = back_up(directory, database, periods=periods)
+    assert read_saved_rows(directory, repaired) == database.rows
+    assert [each.name for each in read_all_backups(directory)] == [repaired.name]
+    assert not [path for path in directory.list_files("") if wrong.name in path]
+
+
+def test_doubt_outlives_the_cluster_once_a_backup_has_run(directory, database, unnoticed):
+    good, wrong, periods = unnoticed
+    repaired = back_up(directory, database, keep=None, periods=periods)
+    listed = backup_files.list_backups(directory).backups
+    assert [(each.name, bool(each.faults)) for each in listed] == [
+        (repaired.name, False),
+        (wrong.name, True),
+        (good.name, False),
+    ]
+    warnings = []
+    chosen = choice.read_chosen_backup(directory, "orders", wrong.name, warnings.append, "")
+    assert list(chosen.summary.doubted_tables) == ["plant.meters"]
+    assert "wrong or too few values in plant.meters: node 2 was suspect" in warnings[0]
+    assert warnings[0].endswith(f"backup={repaired.name}.")
+
+
+@pytest.mark.parametrize("selected", [[], ["plant"], ["plant.meters"], ["plant.public.meters"]])
+def test_latest_is_refused_if_its_cluster_has_found_a_fault_since(directory, unnoticed, selected):
+    good, _wrong, periods = unnoticed
+    with fails_with("damaged", f"backup={good.name}"):
+        choice.read_chosen_backup(directory, "orders", "latest", print, "", lambda _cluster: periods, selected)
+
+
+@pytest.mark.parametrize("selected", ["shop", "plant.other"])
+def test_other_tables_of_a_suspect_backup_are_restored_without_a_warning(directory, unnoticed, selected):
+    _good, wrong, periods = unnoticed
+    warnings = []
+    chosen = choice.read_chosen_backup(
+        directory, "orders", "latest", warnings.append, "", lambda _cluster: periods, [selected]
+    )
+    assert (chosen.name, warnings) == (wrong.name, [])
+
+
+def test_missing_database_is_proposed_from_before_a_fault_that_was_found_later(directory, unnoticed):
+    good, _wrong, periods = unnoticed
+    without = backup_files.finish_backup(directory, build_unfinished_backup(directory, 99, TABLE), {TABLE.id: ()})
+    with fails_with("not_found", f"backup={good.name}"):
+        choice.plan_restore(directory, without, {"plant": "plant"}, None, (), lambda _cluster: periods)
+
+
+def test_check_mode_marks_no_backup_and_names_those_that_the_run_deletes(directory, database, unnoticed):
+    _good, wrong, periods = unnoticed
+    backup_files.save_verification_result(directory, wrong, {"good": True})
+    files = directory.list_files("")
+    options = BackupOptions(name="orders", namespace="shop", keep=1, parallel=1)
+    make = partial(
+        run.make_backup, directory, database.open_session, options, print, check_logs=lambda: LogCheck(periods)
+    )
+    named = make(check_mode=True).removed
+    assert directory.list_files("") == files
+    assert (make().removed, wrong.name in named) == (named, True)
+
+
+def test_backup_that_notices_the_end_of_a_finding_begins_after_it(directory, database):
+    period = build_period(METERS.id, 0.0, FIRST_HOUR * HOUR + 1)
+    backup = back_up(directory, database, periods=[period])
+    assert (backup.seconds > period.until, backup.summary.faults) == (True, {})
 
 
 def test_rows_that_all_replicas_lack_are_deleted_rows(directory, database):
