@@ -106,7 +106,7 @@ def test_period_of_wrong_values_outlives_its_finding(clock, end):
 def test_period_ends_by_the_clock_of_the_database():
     finding = Finding(2, Fault.RISKY_START, "plant.meters", Span(78), 100.0, "it was killed")
     journal = {"data": {"findings-of-node-2": format_entry([finding])}}
-    observed = Observed(NAMES, nodes=(row(1, 0, seen_at=200.0),)).with_replaced_objects(
+    observed = Observed(NAMES, None, {}, Journal(), nodes=(row(1, 0, seen_at=200.0),)).with_replaced_objects(
         ConfigMap={NAMES.journal: journal}
     )
     assert [(period.since, period.until) for period in list_suspect_periods(observed, [])] == [(100.0, 200.0)]
