@@ -7,7 +7,11 @@ from __future__ import annotations
 from tests.e2e.faults.misoperations.stage import DECOMMISSION, NAME, SHAPES, Shape, Stage, misoperation
 from tests.support.kind.kindlab import KWBASE, UPGRADE_IMAGE, store_identity_of, until
 
-SHAPES["scaling"] = Shape(5, {"locality": "none"})  # each node has its own region, which a zone can require
+OPTIONS = {
+    "locality": "none",  # each node has its own region, which a zone can require
+    "settings": {"ts.wal.checkpoint_interval": "1s"},  # so that no scale in waits a minute for a checkpoint
+}
+SHAPES["scaling"] = Shape(5, OPTIONS)
 IN_A_MOMENT = "15"  # time limit of a run that must end in the middle
 
 
@@ -263,9 +267,9 @@ def shrunk_to_two_by_kubectl(stage: Stage) -> None:
     stage.asks_and_looks(replicas="5")
 
 
-@misoperation("done; 5 nodes of 3.2.90", stage="scaling", disturbs=True)
+@misoperation("done; 5 nodes of 3.2.90", "stopped: replicas_equal; 5 nodes of 3.2.90", stage="scaling", disturbs=True)
 def shrunk_to_none_by_kubectl(stage: Stage) -> None:
-    """Scale to 0 with kubectl; the next run asks for five."""
+    """Scale to 0 with kubectl; the next run asks for five. A killed node is suspect if a range had just left it."""
     _shrink_with_kubectl(stage, 0)
     stage.asks_and_looks(replicas="5")
 

@@ -407,13 +407,18 @@ class Stage:
             outcome += f"; {lost} acknowledged rows lost"
         if unreadable:
             outcome += f"; unreadable: {', '.join(unreadable)}"
-        self.broken = bool(humans or lost or unreadable)
+        self.broken = bool(humans or lost or unreadable) or self._has_suspect_node()
         return Row(
             "misoperation", row.row, " or ".join(row.expected), outcome, held and not lost and bool(row.human) >= humans,
             operations=self.operations, faults=self.faults, acknowledged=figures["acknowledged"], lost=lost,
             retries_failed=figures["retries_failed"], humans=int(humans), disturbs_nodes=row.disturbs,
             does=row.does,
         )  # fmt: skip
+
+    def _has_suspect_node(self) -> bool:
+        """Return whether a finding is stored, which would stop the runs of the following rows."""
+        journal = self.place.get("configmap", f"{NAME}-journal") or {}
+        return any(key.startswith("findings-of-node-") for key in journal.get("data", ()))
 
     def _restore_cluster(self) -> bool:
         """Restore the cluster by plain runs. Return whether a human would be needed."""
