@@ -8,6 +8,7 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
+from ..module_utils._backup.format.summary import DOUBTFUL_VALUES
 from ..module_utils._common.quantities import format_bytes
 from ..module_utils._common.tables import format_table
 from ..module_utils._common.times import UTC_FORMAT, format_rounded_duration
@@ -59,10 +60,17 @@ def _format_restrictions(backup: BackupFacts) -> str:
     if not backup["finished"]:
         return "unfinished: cannot be restored"
     if backup.get("lacks"):
-        return f"INCOMPLETE: may lack {join_first_few(backup['lacks'], 3)}"
+        return f"INCOMPLETE: {_format_faults(backup['lacks'])}"
     if backup["reaches"]:
         return f"only values since {backup['reaches']}"
     return f"only {join_first_few(backup['only'], 3)}" if backup["only"] else ""
+
+
+def _format_faults(faults: t.Sequence[str]) -> str:
+    suspect = [name.removeprefix(DOUBTFUL_VALUES) for name in faults if name.startswith(DOUBTFUL_VALUES)]
+    lacking = [name for name in faults if not name.startswith(DOUBTFUL_VALUES)]
+    clauses = {"may lack": lacking, "may have wrong values of": suspect}
+    return "; ".join(f"{words} {join_first_few(names, 5)}" for words, names in clauses.items() if names)
 
 
 def _format_verification(verification: BackupFacts | None) -> str:

@@ -102,7 +102,15 @@ def make_scheduled_backup(settings: t.Mapping[str, t.Any], say: t.Callable[[str]
     open_session = build_session_opener(settings)
 
     def make_backup() -> run.BackupResult:
-        return run.make_backup(destination, open_session, options, say, secrets=secrets, check_logs=_read_findings)
+        return run.make_backup(
+            destination,
+            open_session,
+            options,
+            say,
+            secrets=secrets,
+            check_logs=_read_findings,
+            stored_periods=_read_findings().periods,
+        )
 
     result = run.make_current_backup(make_backup, say)
     backup = result.backup

@@ -3,7 +3,7 @@
 """The times in which a time series may have served wrong values, and their stored form. Pure.
 
 A finding ends with its repair, but the backups that were made meanwhile stay. So the journal's ConfigMap keeps the
-periods of ended findings in an entry of its own.
+periods that are over in an entry of its own.
 """
 
 from __future__ import annotations
@@ -69,6 +69,22 @@ def list_periods(
             end = accepted if finding.since <= accepted else now
             periods.append(SuspectPeriod.from_finding(finding, math.inf if finding in current else end))
     return periods
+
+
+def list_unnoticed_periods(entries: t.Mapping[str, str], now: float, found: t.Iterable[Finding]) -> list[SuspectPeriod]:
+    """Return the times from each fault until now, for the findings that are new.
+
+    No backup of that time has known of them. That stays so if the table is gone, or a user accepts only an earlier time.
+    """
+    ended = _parse_ended_periods(entries)
+
+    def is_known(finding: Finding) -> bool:
+        return any(
+            each.table_id == finding.span.table_id and each.since <= finding.since <= each.until for each in ended
+        )
+
+    new = (finding for finding in found if finding.may_have_wrong_values and not is_known(finding))
+    return [SuspectPeriod.from_finding(finding, max(now, finding.since)) for finding in new]
 
 
 def format_ended_periods(periods: t.Iterable[SuspectPeriod]) -> str | None:

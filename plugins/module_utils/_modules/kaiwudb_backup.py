@@ -36,7 +36,7 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
-from .._recovery.suspect_replicas import check_logs
+from .._recovery.suspect_replicas import check_logs, list_stored_periods
 from .._recovery.task import BackupTask
 from .._recovery.workers import prepare_saving
 from .backups import CLUSTER, KEY, LOCATION, SOURCE, build_backup_task, refuse_invalid_session_count
@@ -107,6 +107,7 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
             call.show,
             secrets=secrets,
             check_logs=lambda: check_logs(client, names, call),
+            stored_periods=list_stored_periods(configmap),
             check_mode=call.check,
             workers=workers,
         )

@@ -139,6 +139,10 @@ WORDS: dict[str, tuple[str, str]] = {
     ),
     "history_reaches": ("time series have all values back to {reaches}", "时序数据已完整回溯到 {reaches}"),
     "backup_overdue": ("a new backup is {late:span} overdue", "新的备份已逾期 {late:span}"),
+    "backup_suspect": (
+        "the newest backup is from before the repair, and may have wrong values of {tables}",
+        "最新的备份是在修复之前做的，其中 {tables} 的数值可能有误",
+    ),
     "hides_backups": (
         "this cluster is empty or nearly so, and has taken the place of {earlier}; if that one was lost, run playbook rebuild",
         "此集群为空或几乎为空，并且取代了 {earlier}；如果原集群已丢失，请执行 playbook rebuild",

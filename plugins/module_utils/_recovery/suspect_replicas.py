@@ -40,27 +40,32 @@ def check_logs(client: Client, names: Names, call: ModuleCall) -> LogCheck:
             return _check_logs_of_nodes(ctx)
     except KubeError as error:
         configmap = fallback_if_forbidden(lambda: client.get("ConfigMap", names.journal, names.namespace), None)
-        return _without_logs(names, _list_stored_periods(configmap), str(error))
+        return _without_logs(names, list_stored_periods(configmap), str(error))
 
 
-def read_suspect_periods(client: Client, cluster: t.Mapping[str, str]) -> list[SuspectPeriod]:
-    """Return what the cluster that has made a backup has stored; nothing if it is gone or cannot be read."""
+def read_suspect_periods(
+    client: Client, cluster: t.Mapping[str, str], call: ModuleCall | None = None
+) -> t.Sequence[SuspectPeriod]:
+    """Return what the cluster that has made a backup has stored; nothing if it is gone or cannot be read.
+
+    With a `call`, also read the logs of its nodes.
+    """
     names = Names(cluster["name"], cluster.get("namespace") or "")
     with suppress(KubeError, TaskError):
         configmap = client.get("ConfigMap", names.journal, names.namespace) if names.namespace else None
         if Journal.from_configmap(configmap).cluster_id == cluster["id"]:
-            return _list_stored_periods(configmap)
+            return check_logs(client, names, call).periods if call else list_stored_periods(configmap)
     return []
 
 
-def _list_stored_periods(configmap: Object | None) -> list[SuspectPeriod]:
+def list_stored_periods(configmap: Object | None) -> list[SuspectPeriod]:
     return list_periods((configmap or {}).get("data") or {}, time.time())
 
 
 def _check_logs_of_nodes(ctx: Context) -> LogCheck:
     observed = ctx.refresh_database_nodes()
-    check = check_replicas(ctx, 0)
-    periods = list_suspect_periods(ctx.observed, check.findings)
+    check = check_replicas(ctx, 0, is_for_backups=True)
+    periods = list_suspect_periods(ctx.observed, check.findings, check.of_dropped_tables)
     if observed.nodes is None:
         return _without_logs(ctx.names, periods, observed.engine_silence)
     unread = [node for node in observed.member_nodes() if node.id not in check.logged_nodes]

@@ -45,8 +45,10 @@ class BackupTask(t.Generic[Options_co]):
         self.call.show(text)
         self.warn(text)
 
-    def read_suspect_periods(self, cluster: t.Mapping[str, str]) -> list[SuspectPeriod]:
-        return suspect_replicas.read_suspect_periods(self.client, cluster)
+    def read_suspect_periods(self, cluster: t.Mapping[str, str]) -> t.Sequence[SuspectPeriod]:
+        """Ask the cluster that has made a backup. Read the logs only of this task's own, as another may not answer."""
+        is_own = (cluster["name"], cluster.get("namespace")) == (self.names.name, self.names.namespace)
+        return suspect_replicas.read_suspect_periods(self.client, cluster, self.call if is_own else None)
 
     def protect(self, backup: Backup) -> t.ContextManager[None]:
         """Keep pruning away from a backup while this task reads it."""

@@ -24,17 +24,8 @@ def rename_in_store(place, old, new):
     on_node(place.kube_node_of_volume(NAME, 0), "mv", f"{store}/{old}", f"{store}/{new}")
 
 
-def assert_latest_is_refused(site, playbook, good, **options):
-    has_succeeded, output = site.run(site.build_command(playbook, **options))
-    assert (has_succeeded, f"kaiwudb_restore_backup={good}" in output) == (False, True)
-
-
-def read_totals(site, table):
-    rows = site.readings.execute(f"SELECT device, count(reading), sum(reading) FROM {table} GROUP BY device")
-    return {device: (count, total) for device, count, total in rows}
-
-
-def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(place):
+def back_up_before_and_after_fault(place):
+    """Return the site, the option for the location, and the names of both backups. No finding is stored."""
     site = Site(place, IMAGE, seed=1)
     site.readings.write_history(10_000)
     location = {"backup_location": place.home / "backups"}
@@ -46,12 +37,27 @@ def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(plac
     output = site.must_play("backup", backup_keep=1, **location)
     assert (f"could not read the log of {NAME}-0" in output, "deleted backup" in output) == (True, False)
     rename_in_store(place, "hidden", "logs")
-    site.must_play("status")
     [good, wrong] = sorted(path.parent.name for path in location["backup_location"].rglob("manifest.json"))
+    return site, location, good, wrong
+
+
+def assert_latest_is_refused(site, playbook, good, **options):
+    has_succeeded, output = site.run(site.build_command(playbook, **options))
+    assert (has_succeeded, f"kaiwudb_restore_backup={good}" in output) == (False, True)
+
+
+def read_totals(site, table):
+    rows = site.readings.execute(f"SELECT device, count(reading), sum(reading) FROM {table} GROUP BY device")
+    return {device: (count, total) for device, count, total in rows}
+
+
+def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(place):
+    site, location, good, wrong = back_up_before_and_after_fault(place)
     assert_latest_is_refused(site, "verify_backup", good, verify_namespace=place.namespace, **location)
 
     site.must_play("replace_node", node=f"{NAME}-0")
     assert_latest_is_refused(site, "restore", good, restore_tables=f"{TABLE}={TABLE}_latest", **location)
+    assert "IT MAY HAVE WRONG VALUES" in site.must_play("status", **location)
     assert re.search(rf"{wrong} .*INCOMPLETE", site.must_play("backups", **location))
     site.must_play("backup", **location)
     assert [path.parent.name for path in location["backup_location"].rglob("suspect-*.json")] == [wrong]
@@ -62,3 +68,9 @@ def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(plac
     output = site.must_play("restore", restore_tables=f"{TABLE}={TABLE}_latest", **location)
     assert "may have wrong" not in output
     assert read_totals(site, f"{TABLE}_latest") == site.readings.totals
+
+
+def test_restore_of_a_dropped_table_finds_the_fault_in_the_logs(place):
+    site, location, good, _wrong = back_up_before_and_after_fault(place)
+    site.readings.execute(f"DROP TABLE {TABLE}")
+    assert_latest_is_refused(site, "restore", good, restore_tables=TABLE, **location)

@@ -13,6 +13,7 @@ from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
 from ..._common.wording import user_option_name
+from ..._engine.suspect_periods import SuspectPeriod
 from ..format import backup_files, identity, retention, suspect_backups
 from ..format.backup_files import Backup, mark_as_begun
 from ..format.predecessors import describe_cluster_of, find_hidden_backup
@@ -85,14 +86,21 @@ def make_backup(
     workers: Workers = NO_WORKERS,
     keeps_older: bool = False,
     check_logs: t.Callable[[], faults.LogCheck] = faults.LogCheck,
+    stored_periods: t.Sequence[SuspectPeriod] = (),
 ) -> BackupResult:
     """Make a backup or complete an interrupted one, then remove old backups. In check mode, only plan it.
 
     The cluster's secrets are saved only if the options have a key. If a backup leaves old values to the next one, make
     that one too. If the database refuses to read a table, which may have changed meanwhile, begin again once; then
     leave it out. With `keeps_older`, remove not even unfinished backups. `check_logs` is called before and after
-    the rows of time series are read, because a node can be repaired or killed meanwhile.
+    the rows of time series are read, because a node can be repaired or killed meanwhile. A backup without time
+    series marks the older ones by `stored_periods`.
     """
+
+    def check_logs_for(new: Backup) -> faults.LogCheck:
+        has_series = any(table.series for table in new.catalogue.tables)
+        return check_logs() if has_series else faults.LogCheck(stored_periods)
+
     attempt = partial(
         _make_one_backup,
         destination,
@@ -100,7 +108,7 @@ def make_backup(
         options,
         say,
         secrets or {},
-        check_logs,
+        check_logs_for,
         check_mode,
         keeps_older,
         workers,
@@ -157,7 +165,7 @@ def _make_one_backup(
     options: BackupOptions,
     say: t.Callable[[str], None],
     secrets: Secrets,
-    check_logs: t.Callable[[], faults.LogCheck],
+    check_logs: t.Callable[[Backup], faults.LogCheck],
     check_mode: bool,
     keeps_older: bool,
     workers: Workers,
@@ -172,8 +180,7 @@ def _make_one_backup(
     def read_logs(new: Backup) -> bool:
         """Return whether the plan of the new backup is outdated by what they show."""
         nonlocal logs
-        if any(table.series for table in new.catalogue.tables):
-            logs = check_logs()
+        logs = check_logs(new)
         has_marked = not check_mode and suspect_backups.mark_suspect_backups(destination, new, logs.periods)
         return has_marked or any(period.has_ended and new.seconds <= period.until for period in logs.periods)
 

@@ -44,9 +44,17 @@ _LONGEST_TRANSFER = 6 * 3600  # seconds by which a copy may have begun before th
 
 
 def check_replicas(
-    ctx: Context, seconds: float, *, stores_findings: bool = True, is_repeated: bool = False
+    ctx: Context,
+    seconds: float,
+    *,
+    stores_findings: bool = True,
+    is_repeated: bool = False,
+    is_for_backups: bool = False,
 ) -> ReplicaCheck:
-    """Check the replicas, and count them for up to `seconds`. A repeated check reads only what the logs have lately."""
+    """Check the replicas, and count them for up to `seconds`. A repeated check reads only what the logs have lately.
+
+    A check for backups also reads the logs if all time series have been dropped.
+    """
     observed = ctx.observed
     if not ctx.profile.has_time_series or not observed.initialized:
         return ReplicaCheck()
@@ -55,7 +63,7 @@ def check_replicas(
     if layout is None:
         unknown = ReplicaCheck(gaps=("the database does not tell where its time series are",))
         return add_stored_findings(unknown, observed)
-    if not layout.ranges and not stored:
+    if not (layout.ranges or stored or is_for_backups):
         return ReplicaCheck()
     files = _NEWEST_LOG_FILES if is_repeated else _LOG_FILES
     logs = read_logs(ctx, files)
@@ -65,10 +73,12 @@ def check_replicas(
     findings = _find_faults_in_logs(ctx, logs, stored, layout, files)
     comparison = _count(ctx, layout, findings, logs, seconds)
     findings = replica_damage.add_short_replicas(findings, comparison, time.time())
+    of_dropped_tables = tuple(finding for finding in findings if finding.span.table_id not in layout.tables)
     findings = replica_damage.select_findings_in_force(findings, observed, layout)
+    check = replace(_build_check(observed, layout, findings, comparison, logs), of_dropped_tables=of_dropped_tables)
     if stores_findings:
-        _store_findings(ctx, findings)
-    return _build_check(observed, layout, findings, comparison, logs)
+        _store_findings(ctx, check)
+    return check
 
 
 def check_replicas_briefly(ctx: Context, health: EngineHealth | None, *, stores_findings: bool) -> ReplicaCheck:
@@ -189,11 +199,11 @@ def _count(
         return Comparison(error=error.text)
 
 
-def _store_findings(ctx: Context, findings: t.Sequence[Finding]) -> None:
+def _store_findings(ctx: Context, check: ReplicaCheck) -> None:
     """Store the findings if they have changed. An account that may only read goes without."""
     names = ctx.names
     configmaps = ctx.observed.objects["ConfigMap"]
-    entries = replica_findings.build_changed_entries(ctx.observed, findings)
+    entries = replica_findings.build_changed_entries(ctx.observed, check.findings, check.of_dropped_tables)
     if not entries or ctx.call.check or names.journal not in configmaps:
         return
     with suppress(KubeError):

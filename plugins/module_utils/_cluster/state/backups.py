@@ -17,7 +17,7 @@ from ..._common.log import LOG_LINE, suppress
 from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration, format_utc, to_unix_time
 from ..._common.types import Object
-from ..._common.wording import pluralize
+from ..._common.wording import join_first_few, pluralize
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..spec import backup_schedule, cron, workers
@@ -26,6 +26,7 @@ from ..spec.names import BACKUP, EXCERPT, IDENTITY, PROVED, Names, annotations_o
 from ..spec.spec import Spec
 from .observed import Observed
 from .pods import find_condition
+from .replica_findings import list_repaired_tables
 
 
 @dataclass(frozen=True)
@@ -57,6 +58,7 @@ class BackupState:
     overdue: float = 0  # by how many seconds a new backup is overdue
     progress: str = ""  # the last message of the running backup
     hides: str = ""  # describes the backups of an earlier cluster, whose place this empty one has taken
+    suspect: str = ""  # the time series that were suspect during the last backup, and have been repaired since
 
     @classmethod
     def from_dict(cls, fields: t.Mapping[str, t.Any]) -> BackupState:
@@ -175,6 +177,11 @@ def _build_newest_backup(stored: t.Mapping[str, t.Any]) -> NewestBackup:
     return NewestBackup(**stored_format.select_fields_of_right_type(NewestBackup, stored))
 
 
+def add_suspect_tables(backups: BackupState, observed: Observed) -> BackupState:
+    tables = list_repaired_tables(observed, to_unix_time(backups.last.at) or 0) if backups.last else []
+    return replace(backups, suspect=join_first_few(tables, 3))
+
+
 def has_current_full_backup(lease: Object | None, now: float) -> bool:
     """Return whether the Lease records a backup of all data that is not overdue yet."""
     due = to_unix_time((lease or {}).get("spec", {}).get("renewTime"))
@@ -213,6 +220,10 @@ def describe_backup_state(backups: BackupState, now: float) -> list[str]:
     lines = [f"{line}{schedule}"]
     if backups.hides:
         lines.append(f"DATA MAY BE MISSING: {explain_hidden_cluster(backups.hides)}")
+    if backups.suspect:
+        lines.append(
+            f"IT MAY HAVE WRONG VALUES of {backups.suspect}, because it is from before the repair. Make a backup"
+        )
     if backups.failed:
         lines.append(f"THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")
     if backups.running:

@@ -56,6 +56,7 @@ class ReplicaCheck:
     risks: t.Mapping[int, NodeRisk] = field(default_factory=dict)  # by node id, if there are findings
     tables_without_sound_replica: tuple[str, ...] = ()
     logged_nodes: tuple[int, ...] = ()  # those whose log was read
+    of_dropped_tables: tuple[Finding, ...] = ()  # they matter only for backups
 
     def __bool__(self) -> bool:
         return bool(self.coverage.ranges or self.findings or self.gaps)
@@ -79,7 +80,10 @@ class ReplicaCheck:
     def to_dict(self) -> dict[str, t.Any]:
         """Return the check as JSON, for the next call of a run."""
         risks = {str(node): asdict(risk) for node, risk in self.risks.items()}
-        return {**asdict(self), "findings": [finding.to_dict() for finding in self.findings], "risks": risks}
+        findings = {
+            name: [item.to_dict() for item in getattr(self, name)] for name in ("findings", "of_dropped_tables")
+        }
+        return {**asdict(self), **findings, "risks": risks}
 
     @classmethod
     def from_dict(cls, stored: t.Mapping[str, t.Any]) -> ReplicaCheck:
@@ -93,6 +97,7 @@ class ReplicaCheck:
             },
             tuple(stored["tables_without_sound_replica"]),
             tuple(stored["logged_nodes"]),
+            tuple(map(Finding.from_dict, stored["of_dropped_tables"])),
         )
 
 

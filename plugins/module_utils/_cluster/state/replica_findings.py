@@ -30,18 +30,33 @@ def has_stored_findings(observed: Observed, node_id: int) -> bool:
     return f"{KEY_PREFIX}{node_id}" in _read_configmap(observed)
 
 
-def list_suspect_periods(observed: Observed, findings: t.Sequence[Finding]) -> list[SuspectPeriod]:
+def list_suspect_periods(
+    observed: Observed, findings: t.Sequence[Finding], of_dropped_tables: t.Sequence[Finding] = ()
+) -> list[SuspectPeriod]:
     """Return the stored periods, and those of the stored findings and of these, which a check has just returned."""
+    entries = _read_configmap(observed)
     # Backups have their times from the database's clock.
     now = next((node.seen_at for node in observed.nodes or () if node.seen_at), observed.at.timestamp())
-    return suspect_periods.list_periods(_read_configmap(observed), now, findings)
+    unnoticed = suspect_periods.list_unnoticed_periods(entries, now, [*findings, *of_dropped_tables])
+    return [*unnoticed, *suspect_periods.list_periods(entries, now, findings)]
 
 
-def build_changed_entries(observed: Observed, findings: t.Sequence[Finding]) -> dict[str, str | None]:
+def list_repaired_tables(observed: Observed, moment: float) -> list[str]:
+    """Return the time series that were suspect at a Unix time in whole seconds, once all have been repaired."""
+    periods = suspect_periods.list_periods(_read_configmap(observed), observed.at.timestamp())
+    if not all(period.has_ended for period in periods):
+        return []
+    return sorted({period.table for period in periods if period.since <= moment + 1 <= period.until})
+
+
+def build_changed_entries(
+    observed: Observed, findings: t.Sequence[Finding], of_dropped_tables: t.Sequence[Finding] = ()
+) -> dict[str, str | None]:
     """Return the entries of the ConfigMap that have to change to store exactly these findings. None deletes one."""
     stored = _read_configmap(observed)
     entries: dict[str, str | None] = {key: None for key in stored if key.startswith(KEY_PREFIX)}
-    entries[suspect_periods.KEY] = suspect_periods.format_ended_periods(list_suspect_periods(observed, findings))
+    periods = list_suspect_periods(observed, findings, of_dropped_tables)
+    entries[suspect_periods.KEY] = suspect_periods.format_ended_periods(periods)
     for node in {finding.node for finding in findings}:
         entries[f"{KEY_PREFIX}{node}"] = format_entry([finding for finding in findings if finding.node == node])
     return {key: text for key, text in entries.items() if text != stored.get(key)}

@@ -70,6 +70,7 @@ class FindingKind(StrEnum):
     NO_BACKUP = "no_backup"
     BACKUP_FAILED = "backup_failed"
     BACKUP_OVERDUE = "backup_overdue"
+    BACKUP_SUSPECT = "backup_suspect"
     HIDES_BACKUPS = "hides_backups"
     REBUILD_UNFINISHED = "rebuild_unfinished"
     HISTORY_BEGINS = "history_begins"

@@ -304,6 +304,8 @@ def _find_backup_problems(backup: Data) -> t.Iterator[Finding]:
         yield Finding(FindingKind.BACKUP_FAILED, State.WARNING, facts=facts, remedies=back_up)
     if backup and not any(backup.get(what) for what in ("last", "schedule", "running", "failed", "hides")):
         yield Finding(FindingKind.NO_BACKUP, State.HINT, remedies=back_up)
+    if backup.get("suspect"):
+        yield Finding(FindingKind.BACKUP_SUSPECT, State.WARNING, facts={"tables": backup["suspect"]}, remedies=back_up)
     if backup.get("overdue"):
         yield Finding(FindingKind.BACKUP_OVERDUE, State.WARNING, facts={"late": backup["overdue"]}, remedies=back_up)
 

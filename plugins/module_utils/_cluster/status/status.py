@@ -228,6 +228,7 @@ def build_cluster_info(
     observed = ctx.observed
     journal = ctx.observed.journal
     now = ctx.observed.at.timestamp()
+    backup = backups.add_suspect_tables(backup, observed)
     if observed.stopped_since:
         backup = replace(backup, overdue=0)  # nothing has been written since
     disks = figures.forecast_disks_of_live_nodes(database_figures, health, observed)

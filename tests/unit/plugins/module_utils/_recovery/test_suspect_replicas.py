@@ -46,7 +46,7 @@ def with_unnoticed_kill(clock):
 def test_backup_finds_a_suspect_node_that_no_check_has_seen(clock, check):
     world = with_unnoticed_kill(clock)
     logs = check_logs(world, NAMES, ModuleCall(check=check))
-    assert ([period.node for period in logs.periods], logs.warnings) == ([1], ())
+    assert ({period.node for period in logs.periods}, logs.warnings) == ({1}, ())
     assert ("findings-of-node-1" in world["ConfigMap/kw-journal"]["data"]) != check
     assert world.counted == 0
 
@@ -72,13 +72,15 @@ def test_backup_with_fewer_rights_warns_and_uses_the_stored_findings(clock, requ
     read_status(world)
     setattr(world, request_name, forbid)
     logs = check_logs(world, NAMES, ModuleCall())
-    assert [period.node for period in logs.periods] == [1]
+    assert {period.node for period in logs.periods} == {1}
     assert "this request is forbidden" in logs.warnings[0]
 
 
-def read_periods(world, **changes):
+def read_periods(world, call=None, **changes):
     cluster_id = Journal.from_configmap(world["ConfigMap/kw-journal"]).cluster_id
-    return read_suspect_periods(world, {"name": NAMES.name, "namespace": NAMES.namespace, "id": cluster_id} | changes)
+    return read_suspect_periods(
+        world, {"name": NAMES.name, "namespace": NAMES.namespace, "id": cluster_id} | changes, call
+    )
 
 
 def accept_values(world):
@@ -89,11 +91,10 @@ def accept_values(world):
 def test_period_of_wrong_values_outlives_its_finding(clock, end):
     world = with_unnoticed_kill(clock)
     read_status(world)
-    [found] = read_periods(world)
-    assert not found.has_ended
+    [found] = [period for period in read_periods(world) if not period.has_ended]
     clock.now += 100
     end(world)
-    [ended] = read_periods(world)
+    ended = max(read_periods(world), key=lambda period: period.until)
     assert (ended.table_id, ended.since) == (78, found.since)
     assert ended.has_ended
     assert ended.until >= found.since + 99
@@ -101,6 +102,45 @@ def test_period_of_wrong_values_outlives_its_finding(clock, end):
     assert read_status(world)["replica_check"]["answer"] == "equal"
     assert "findings-of-node-1" not in world["ConfigMap/kw-journal"]["data"]
     assert read_periods(world) == check_logs(world, NAMES, ModuleCall()).periods == [ended]
+
+
+def test_acceptance_of_an_earlier_time_clears_no_backup_from_before_the_check(clock):
+    world = with_unnoticed_kill(clock)
+    fault = clock.time()
+    clock.now += 100
+    read_status(world)
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(fault + 10)
+    assert read_status(world)["replica_check"]["answer"] == "equal"
+    [period] = read_periods(world)
+    assert period.until >= fault + 100
+
+
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize("tables", [["meters"], []], ids=["kept", "dropped"])
+def test_restore_finds_a_fault_that_no_check_has_seen(clock, tables, check):
+    world = with_unnoticed_kill(clock)
+    world.series = tables
+    assert read_periods(world) == []
+    assert {period.table_id for period in read_periods(world, ModuleCall(check=check))} == {78}
+    assert bool(read_periods(world)) != check
+    world.writes.clear()
+    read_periods(world, ModuleCall(check=check))
+    assert world.writes == []
+
+
+@pytest.mark.parametrize(("seconds_after_fault", "is_suspect"), [(-10, False), (10, True), (10**9, False)])
+def test_status_asks_for_a_backup_if_the_newest_is_from_before_the_repair(clock, seconds_after_fault, is_suspect):
+    world = with_unnoticed_kill(clock)
+    backed_up = format_utc(clock.time() + seconds_after_fault)
+    world.create(NAMES.build_manifest("Lease", NAMES.backup, spec={"acquireTime": backed_up}))
+    clock.now += 100
+
+    def list_kinds():
+        return [finding["kind"] for finding in read_status(world)["findings"]]
+
+    assert "backup_suspect" not in list_kinds()
+    repair(world, "kw-0")
+    assert ("backup_suspect" in list_kinds()) == is_suspect
 
 
 def test_period_ends_by_the_clock_of_the_database():

@@ -190,6 +190,13 @@ def test_doubt_outlives_the_cluster_once_a_backup_has_run(directory, database, u
     assert warnings[0].endswith(f"backup={repaired.name}.")
 
 
+def test_backup_without_time_series_marks_the_older_ones_too(directory, database, unnoticed, monkeypatch):
+    _good, wrong, periods = unnoticed
+    monkeypatch.setattr(planning, "plan_backup", lambda *_: (build_unfinished_backup(directory, 99, TABLE), False))
+    back_up(directory, database, keep=None, stored_periods=periods)
+    assert [each.name for each in backup_files.list_backups(directory).backups if each.faults] == [wrong.name]
+
+
 @pytest.mark.parametrize("selected", [[], ["plant"], ["plant.meters"], ["plant.public.meters"]])
 def test_latest_is_refused_if_its_cluster_has_found_a_fault_since(directory, unnoticed, selected):
     good, _wrong, periods = unnoticed
