@@ -55,3 +55,9 @@ def test_table_of_backups_names_clusters_if_there_are_several():
     assert first_column(BACKUPS[1], other) == ["cluster", "orders", "billing"]
     assert first_column(BACKUPS[1], namesake) == ["cluster", "orders-1", "orders-1c2d3e4f"]
     assert first_column(namesake, has_namesakes=True) == ["cluster", "orders-1c2d3e4f"]
+
+
+def test_table_of_backups_tells_missing_tables_from_wrong_values():
+    lacks = ["table shop.items", *(f"the right values of some devices of plant.{name}" for name in "ab")]
+    line = format_backups_table([BACKUPS[0] | {"lacks": lacks}], NOW)[1]
+    assert line.endswith("INCOMPLETE: may lack table shop.items; may have wrong values of plant.a, plant.b")
