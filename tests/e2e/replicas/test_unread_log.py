@@ -9,7 +9,7 @@ import pytest
 from tests.e2e.replicas.cluster import NAME, Site
 from tests.e2e.replicas.readings import TABLE
 from tests.e2e.replicas.wrong_values import mix_up_devices
-from tests.support.kind.kindlab import IMAGE, on_node
+from tests.support.kind.kindlab import IMAGE, on_node, temporary_place
 
 pytestmark = [
     pytest.mark.thorough,
@@ -17,6 +17,12 @@ pytestmark = [
     pytest.mark.part("replicas-faults"),
     pytest.mark.needs("docker", "real"),
 ]
+
+
+@pytest.fixture
+def place(tmp_path):
+    with temporary_place(tmp_path) as own:
+        yield own
 
 
 def rename_in_store(place, old, new):
