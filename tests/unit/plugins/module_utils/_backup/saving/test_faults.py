@@ -192,7 +192,9 @@ def test_doubt_outlives_the_cluster_once_a_backup_has_run(directory, database, u
 
 def test_backup_without_time_series_marks_the_older_ones_too(directory, database, unnoticed, monkeypatch):
     _good, wrong, periods = unnoticed
-    monkeypatch.setattr(planning, "plan_backup", lambda *_: (build_unfinished_backup(directory, 99, TABLE), False))
+    monkeypatch.setattr(
+        planning, "plan_backup", lambda *_arguments: (build_unfinished_backup(directory, 99, TABLE), False)
+    )
     back_up(directory, database, keep=None, stored_periods=periods)
     assert [each.name for each in backup_files.list_backups(directory).backups if each.faults] == [wrong.name]
 
