@@ -81,7 +81,11 @@ def stop_and_go_on(stage: Stage) -> None:
     stage.asks_and_looks(replicas="4")
 
 
-@misoperation("stopped: locked; unfinished; done; 5 nodes of 3.2.90", stage="scaling")
+@misoperation(
+    "stopped: locked; unfinished; done; 5 nodes of 3.2.90",
+    "stopped: nodes_settled; unfinished; done; 5 nodes of 3.2.90",  # the first gates come before the lock
+    stage="scaling",
+)
 def decommission_beside_a_scale_in(stage: Stage) -> None:
     """While a run scales in, decommission another node with kaiwudb_node_decommission."""
     stage.stuck(True)
