@@ -51,11 +51,14 @@ def read_suspect_periods(
     With a `call`, also read the logs of its nodes.
     """
     names = Names(cluster["name"], cluster.get("namespace") or "")
+    periods: t.Sequence[SuspectPeriod] = []
     with suppress(KubeError, TaskError):
         configmap = client.get("ConfigMap", names.journal, names.namespace) if names.namespace else None
         if Journal.from_configmap(configmap).cluster_id == cluster["id"]:
-            return check_logs(client, names, call).periods if call else list_stored_periods(configmap)
-    return []
+            periods = list_stored_periods(configmap)  # these count even if the check fails
+            if call:
+                periods = check_logs(client, names, call).periods
+    return periods
 
 
 def list_stored_periods(configmap: Object | None) -> list[SuspectPeriod]:

@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
     list_suspect_periods,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Reason, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import Fault, Finding, format_entry
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Span
@@ -150,6 +151,16 @@ def test_period_ends_by_the_clock_of_the_database():
         ConfigMap={NAMES.journal: journal}
     )
     assert [(period.since, period.until) for period in list_suspect_periods(observed, [])] == [(100.0, 200.0)]
+
+
+def test_restore_uses_the_stored_periods_if_the_check_of_logs_fails(clock, monkeypatch):
+    def fail(*_arguments):
+        raise TaskError("the database does not answer", Reason.SQL)
+
+    world = with_unnoticed_kill(clock)
+    read_status(world)
+    monkeypatch.setattr(f"{check_logs.__module__}.check_logs", fail)
+    assert {period.table_id for period in read_periods(world, ModuleCall())} == {78}
 
 
 def test_periods_of_another_cluster_with_the_same_name_do_not_count(clock):
