@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import typing as t
+from collections import Counter
 from dataclasses import asdict, dataclass
 
 from .._common import stored_format
@@ -80,8 +81,16 @@ def merge_findings(*groups: t.Iterable[Finding]) -> list[Finding]:
 
 def format_entry(findings: t.Sequence[Finding]) -> str:
     """Return the entry of the ConfigMap for the findings of one node."""
-    stored = [finding.to_dict() for finding in findings[:_MOST_STORED]]
+    # No count finds wrong values again, so they come first.
+    ranked = sorted(findings, key=lambda finding: not finding.may_have_wrong_values)
+    stored = [finding.to_dict() for finding in ranked[:_MOST_STORED]]
     return json.dumps({stored_format.FORMAT_KEY: FORMAT, "findings": stored}, sort_keys=True)
+
+
+def find_nodes_with_full_entry(stored: t.Iterable[Finding]) -> set[int]:
+    """Return the nodes that may have had more findings than their entry has room for."""
+    counts = Counter(finding.node for finding in stored)
+    return {node for node, count in counts.items() if count >= _MOST_STORED}
 
 
 def parse_findings(entries: t.Mapping[str, str], now: float) -> list[Finding]:

@@ -3,7 +3,8 @@
 """The times in which a time series may have served wrong values, and their stored form. Pure.
 
 A finding ends with its repair, but the backups that were made meanwhile stay. So the journal's ConfigMap keeps the
-periods that are over in an entry of its own.
+periods that are over in an entry of its own. If a fault concerns more tables than there is room for, one period stands
+for all of them.
 """
 
 from __future__ import annotations
@@ -15,10 +16,11 @@ from dataclasses import asdict, dataclass, replace
 
 from .._common import stored_format
 from .._common.log import suppress
-from .findings import Finding, parse_all_findings, read_time_of_acceptance
+from .findings import Finding, find_nodes_with_full_entry, parse_all_findings, read_time_of_acceptance
 
 FORMAT = 1
 KEY = "suspect-periods"
+ALL_TABLES = -1  # instead of the id of a table
 _MOST_STORED = 200  # the last ones; a ConfigMap has room for 1 MiB
 
 
@@ -40,6 +42,12 @@ class SuspectPeriod:
     @property
     def cause(self) -> str:
         return f"node {self.node} {'was' if self.has_ended else 'is'} suspect, because {self.evidence}"
+
+    def concerns(self, table_id: int) -> bool:
+        return self.table_id in (table_id, ALL_TABLES)
+
+    def for_all_tables(self) -> SuspectPeriod:
+        return replace(self, table_id=ALL_TABLES, table="any time series")
 
     @classmethod
     def from_finding(cls, finding: Finding, until: float = math.inf) -> SuspectPeriod:
@@ -64,10 +72,12 @@ def list_periods(
     stored = parse_all_findings(entries)
     current = {finding for finding in stored if finding.since > accepted} if in_force is None else set(in_force)
     periods = _parse_ended_periods(entries)
+    cut_short = find_nodes_with_full_entry(stored)
     for finding in dict.fromkeys([*stored, *(in_force or ())]):
         if finding.may_have_wrong_values:
             end = accepted if finding.since <= accepted else now
-            periods.append(SuspectPeriod.from_finding(finding, math.inf if finding in current else end))
+            period = SuspectPeriod.from_finding(finding, math.inf if finding in current else end)
+            periods.append(period.for_all_tables() if finding.node in cut_short else period)
     return periods
 
 
@@ -79,9 +89,7 @@ def list_unnoticed_periods(entries: t.Mapping[str, str], now: float, found: t.It
     ended = _parse_ended_periods(entries)
 
     def is_known(finding: Finding) -> bool:
-        return any(
-            each.table_id == finding.span.table_id and each.since <= finding.since <= each.until for each in ended
-        )
+        return any(each.concerns(finding.span.table_id) and each.since <= finding.since <= each.until for each in ended)
 
     new = (finding for finding in found if finding.may_have_wrong_values and not is_known(finding))
     return [SuspectPeriod.from_finding(finding, max(now, finding.since)) for finding in new]
@@ -90,6 +98,8 @@ def list_unnoticed_periods(entries: t.Mapping[str, str], now: float, found: t.It
 def format_ended_periods(periods: t.Iterable[SuspectPeriod]) -> str | None:
     """Return the entry of the ConfigMap; None if no period has ended."""
     ended = _join_overlapping(period for period in periods if period.has_ended)
+    if len(ended) > _MOST_STORED:
+        ended = _join_overlapping(period.for_all_tables() for period in ended)
     last = sorted(ended, key=lambda period: period.until)[-_MOST_STORED:]
     entry = {stored_format.FORMAT_KEY: FORMAT, "periods": [asdict(period) for period in last]}
     return json.dumps(entry, sort_keys=True) if last else None

@@ -170,10 +170,13 @@ class Drill:
             return None
         if order.backup == wanted.folder:
             return wanted
-        backups = backup_files.list_backups(self.task.location, wanted.cluster_folder).backups
-        if any(each.folder == order.backup for each in backups):
-            return backup_files.read_backup(self.task.location, order.backup)
-        return None
+        task = self.task
+        backups = backup_files.list_backups(task.location, wanted.cluster_folder).backups
+        if not any(each.folder == order.backup for each in backups):
+            return None
+        return choice.read_chosen_backup(
+            task.location, wanted.cluster_folder, order.backup, task.warn_at_once, "", task.read_suspect_periods
+        )
 
     def _describe_plan(self, backup: Backup, options: Options, *, is_left: bool) -> Result:
         names = self._test_names

@@ -14,7 +14,7 @@ from dataclasses import replace
 
 from ..._common.errors import Reason
 from ..._common.times import to_unix_time
-from ..._engine.suspect_periods import SuspectPeriod
+from ..._engine.suspect_periods import ALL_TABLES, SuspectPeriod
 from ..refusals import ignore_failures
 from ..storage.destination import Destination
 from . import backup_files
@@ -34,7 +34,7 @@ def describe_suspect_tables(backup: Backup, periods: t.Iterable[SuspectPeriod]) 
     return {
         f"{DOUBTFUL_VALUES}{table.display_name}": f"{SHORT_REPLICA}; {period.cause}"
         for table in backup.catalogue.tables
-        if table.series and (period := by_table.get(table.id))
+        if table.series and (period := by_table.get(table.id) or by_table.get(ALL_TABLES))
     }
 
 

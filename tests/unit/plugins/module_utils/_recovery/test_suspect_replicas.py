@@ -10,6 +10,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.n
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.replica_findings import (
+    build_changed_entries,
     list_suspect_periods,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
@@ -178,4 +179,43 @@ def test_journal_keeps_the_last_periods_and_joins_those_that_overlap():
     periods = [SuspectPeriod(78, "plant.meters", 1, "it was killed", since, since + 5) for since in range(0, 3000, 10)]
     periods.append(replace(periods[-1], node=2, since=2992, until=4000))
     stored = list_periods({KEY: format_ended_periods(periods)}, 5000)
-    assert stored == [*periods[100:299], replace(periods[299], until=4000)]
+    expected = [*periods[100:299], replace(periods[299], until=4000)]
+    assert stored == [period.for_all_tables() for period in expected]
+
+
+@pytest.mark.parametrize("nodes", [1, 100])
+def test_journal_forgets_none_of_thousands_of_suspect_tables(nodes):
+    tables = range(100, 5100)
+    findings = [
+        Finding(table % nodes, Fault.RISKY_START, f"plant.t{table}", Span(table), 100.0, "it was killed")
+        for table in tables
+    ]
+    entries = {}
+
+    def check(now, found):
+        observed = Observed(NAMES, None, {}, Journal(), nodes=(row(1, 0, seen_at=now),))
+        observed = observed.with_replaced_objects(ConfigMap={NAMES.journal: {"data": entries}})
+        changed = build_changed_entries(observed, found)
+        entries.update(changed)
+        for key in [key for key, text in changed.items() if text is None]:
+            del entries[key]
+        return changed
+
+    def is_each_table_suspect_at(moment):
+        periods = [each for each in list_periods(entries, 900) if each.since <= moment <= each.until]
+        return all(any(period.concerns(table) for period in periods) for table in tables[49::50])
+
+    check(200.0, findings)
+    assert check(300.0, findings) == {}
+    assert is_each_table_suspect_at(350)
+    check(400.0, [])
+    assert [is_each_table_suspect_at(moment) for moment in (50, 150, 350, 450)] == [False, True, True, False]
+
+
+def test_finding_of_wrong_values_is_stored_beside_many_short_replicas():
+    short = [
+        Finding(2, Fault.SHORT, f"plant.t{table}", Span(table), 50.0, "it lacks rows") for table in range(100, 300)
+    ]
+    killed = Finding(2, Fault.RISKY_START, "plant.meters", Span(78), 100.0, "it was killed")
+    [period] = list_periods({"findings-of-node-2": format_entry([*short, killed])}, 200)
+    assert period.concerns(78)

@@ -6,6 +6,7 @@ import itertools
 import math
 from dataclasses import replace
 from functools import partial
+from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, table_csv
@@ -15,6 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect_periods import SuspectPeriod
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.drill import Drill
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._sql.errors import SqlError
 
 from tests.support.backup.factories import HOUR, TABLE, build_unfinished_backup, read_all_backups
@@ -172,6 +174,24 @@ def test_backup_after_a_repair_reuses_nothing_of_one_that_did_not_know_of_the_fa
     assert read_saved_rows(directory, repaired) == database.rows
     assert [each.name for each in read_all_backups(directory)] == [repaired.name]
     assert not [path for path in directory.list_files("") if wrong.name in path]
+
+
+def test_period_for_all_tables_doubts_each_time_series_and_no_other_table(directory, database, unnoticed):
+    _good, wrong, [period] = unnoticed
+    repaired = back_up(directory, database, keep=None, periods=[period.for_all_tables()])
+    assert read_saved_rows(directory, repaired) == database.rows
+    doubts = {each.name: list(each.doubted_tables) for each in backup_files.list_backups(directory).backups}
+    assert {name: tables for name, tables in doubts.items() if tables} == {wrong.name: ["plant.meters"]}
+
+
+def test_continued_verification_of_an_older_backup_knows_of_a_fault_found_since(directory, database, unnoticed):
+    _good, wrong, periods = unnoticed
+    latest = back_up(directory, database, keep=None)
+    task = Mock(location=directory, read_suspect_periods=lambda _cluster: periods)
+    drill = Drill(task=task, deploy=Mock(), remove=Mock(), time_limit=None)
+    continued = drill._read_backup_to_continue(Mock(backup=wrong.folder), latest, is_chosen=False)
+    assert (continued.name, list(continued.summary.doubted_tables)) == (wrong.name, ["plant.meters"])
+    assert "wrong or too few values" in task.warn_at_once.call_args.args[0]
 
 
 def test_doubt_outlives_the_cluster_once_a_backup_has_run(directory, database, unnoticed):
