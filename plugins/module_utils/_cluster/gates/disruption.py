@@ -61,6 +61,16 @@ def _list_remedies_for_down_nodes(observed: Observed, down_nodes: t.Sequence[Nod
     return ()
 
 
+def _describe_leaving_node(node: NodeRow, pod: str) -> str:
+    keep = "keep the node (playbook decommission, kaiwudb_node_state=active)"
+    if node.gossiped_replicas:
+        return (
+            f"A node that is being decommissioned still has replicas: node {node.id} ({pod}). If a run is moving them, "
+            f"wait until it ends. Otherwise complete the decommission, or {keep}."
+        )
+    return f"A decommissioned node still has its pod: node {node.id} ({pod}). Remove or replace the pod, or {keep}."
+
+
 def _check_nodes_settled(observed: Observed, members: t.Sequence[NodeRow], exempt_pod: str) -> Gate:
     """Return the gate that fails while nodes are leaving or starting.
 
@@ -76,10 +86,7 @@ def _check_nodes_settled(observed: Observed, members: t.Sequence[NodeRow], exemp
     gate = build_gate_that_fails_if_any("nodes_settled", unsettled, explanation)
     for node in leaving:
         if node.is_decommissioning and (pod := observed.pod_of_database_node(node)):
-            explanation = (
-                f"A decommissioned node still has its pod: node {node.id} ({pod}). Remove or replace the pod, or keep "
-                "the node (playbook decommission, kaiwudb_node_state=active)."
-            )
+            explanation = _describe_leaving_node(node, pod)
             # Otherwise the database may only be late in reporting that the node is active again.
             is_intended = observed.journal.was_decommissioned(pod) or pod in observed.journal.leaving_pods
             remedies = tuple(list_remedies_for_leaving_node(observed, node))

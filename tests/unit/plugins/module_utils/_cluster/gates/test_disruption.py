@@ -117,6 +117,12 @@ def test_gate_nodes_settled_fails_while_a_node_leaves_or_starts(state, subject):
     assert summary(gates_of(state, node_id=3, pod="kw-2")["nodes_settled"]) == ("0", "≤ 0", True)
 
 
+@pytest.mark.parametrize("replicas", [0, 20])
+def test_removal_of_a_pod_is_advised_only_once_its_node_is_empty(replicas):
+    state = cluster_whose_third_node_has(is_decommissioning=True, gossiped_replicas=replicas)
+    assert ("Remove or replace the pod" in gates_of(state)["nodes_settled"].sentence) == (replicas == 0)
+
+
 def test_gate_ranges_unavailable_fails_if_a_range_has_no_live_majority():
     state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2, is_live=False)])
     gate = gates_of(state, engine_health(ranges(count=6)))["ranges_unavailable"]
