@@ -850,6 +850,8 @@ releases:
       - A backup of a time series with a suspect replica now fails, and deletes no
         older backup. The module reads the nodes' logs for that, and the pods of scheduled
         backups mount the journal.
+      - A backup or restore could fail if a node died that served a part of its query.
+        The query is now repeated.
       - A backup waits only seconds for the estimate of its size.
       - A cluster whose first ``deploy`` asked for more nodes than Kubernetes can
         place can be scaled in before it is initialised.

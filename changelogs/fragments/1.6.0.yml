@@ -24,6 +24,7 @@ bugfixes:
   - A run that completed an interrupted backup succeeded without the rows that were written since. It now adds a current backup.
   - A row of a time series in the year 0 no longer stops all backups.
   - A backup waits only seconds for the estimate of its size.
+  - A backup or restore could fail if a node died that served a part of its query. The query is now repeated.
   - A scale in could succeed and wipe the leaving node although a replica of a time series had arrived empty.
   - A backup could take an empty replica for deleted rows, and then delete the backups that had them.
   - A backup of a time series with a suspect replica now fails, and deletes no older backup. The module reads the nodes' logs for that, and the pods of scheduled backups mount the journal.

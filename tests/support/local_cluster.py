@@ -81,7 +81,9 @@ def extract_binary(image: str, target: Path) -> Path:
         raise ClusterError(f"Docker cannot get {image}; KAIWUDB_KWBASE=PATH names a program instead")
     folder = target.with_name("image")
     folder.mkdir()
-    pack = 'tar -ch "$0" $(ldd "$0" | grep -o "/[^ ]*")'
+    # The database loads GEOS only when it meets a geometry, so ldd does not list it.
+    geos = '$(ldconfig -p | grep -o "/.*/libgeos_c.*")'
+    pack = f'tar -ch $({{ echo "$0" {geos}; ldd "$0" {geos}; }} | grep -o "/[^ :]*" | sort -u)'
     container = ["docker", "run", "--rm", "--network=none", "--entrypoint=sh", image, "-c", pack, "/kaiwudb/bin/kwbase"]
     subprocess.run(
         ["tar", "-x", "--transform=s,.*/,,"], input=subprocess.check_output(container), cwd=folder, check=True

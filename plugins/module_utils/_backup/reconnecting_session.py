@@ -10,7 +10,7 @@ import typing as t
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 
-from .._common.errors import TaskError
+from .._common.errors import Reason, TaskError
 from .._common.log import log_retry, suppress
 from .._common.parallel import TaskQueue
 from .._kube.errors import CONFIG, LIBRARY, TLS, WRONG_SERVER, KubeError
@@ -40,6 +40,9 @@ _RETRY_PAUSE_SECONDS = 1.0
 _TEMPORARY_REASONS = (
     "connection", "draining", "no_pod", "outcome_unknown", "resources", "serialization", "statement_timeout", "timeout",
 )  # fmt: skip
+# The session's node has lost another node. The database gives only some of these errors a SQLSTATE.
+_STATES_OF_LOST_NODE = ("58C00", "58C01")
+_MESSAGES_OF_LOST_NODE = ("no inbound stream connection", "failed to send RPC", "rpc error: code = Unavailable")
 # Error reasons of a statement that would fail again.
 REFUSAL_REASONS = ("constraint", "not_found", "sql", "syntax", "unsupported", "value")
 
@@ -180,8 +183,14 @@ def run_in_parallel_sessions(
 
 def _is_temporary_error(error: SqlError | KubeError) -> bool:
     if isinstance(error, SqlError):
-        return error.reason in _TEMPORARY_REASONS
+        return error.reason in _TEMPORARY_REASONS or _has_lost_another_node(error)
     return error.status not in (400, 401, 403) and error.reason not in (CONFIG, LIBRARY, TLS, WRONG_SERVER)
+
+
+def _has_lost_another_node(error: SqlError) -> bool:
+    if error.sqlstate in _STATES_OF_LOST_NODE:
+        return True
+    return error.reason == Reason.SQL and any(text in error.message for text in _MESSAGES_OF_LOST_NODE)
 
 
 def _convert_to_task_error(error: SqlError | KubeError) -> TaskError:

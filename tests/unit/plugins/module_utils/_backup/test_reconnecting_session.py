@@ -20,8 +20,8 @@ from tests.support.backup.factories import FakeDatabase
 class FailingNode:
     """A session that fails once with this SQLSTATE."""
 
-    def __init__(self, sqlstate):
-        self.failures = [SqlError(classify_sql_error(sqlstate), "no", sqlstate=sqlstate)]
+    def __init__(self, sqlstate, message="no"):
+        self.failures = [SqlError(classify_sql_error(sqlstate), message, sqlstate=sqlstate)]
         self.opened = []
         self.closed = 0
 
@@ -38,17 +38,25 @@ class FailingNode:
         return Outcome(statement.number, statement.keyword, 0, [], [])
 
 
-@pytest.mark.parametrize("sqlstate", ["40001", "40003", "57P01", "08006"])
-def test_retrying_session_repeats_a_statement_on_the_next_node_after_a_transient_error(sqlstate, monkeypatch):
+@pytest.mark.parametrize(
+    ("sqlstate", "message"),
+    [
+        *((sqlstate, "no") for sqlstate in ("40001", "40003", "57P01", "08006", "58C00")),
+        ("58C01", "communication error: rpc error: code = Canceled desc = context canceled"),
+        ("XXUUU", "no inbound stream connection"),
+        ("XXUUU", "insert failed, fail reason: failed to send RPC: sending to all 2 replicas failed"),
+    ],
+)
+def test_retrying_session_repeats_a_statement_on_the_next_node_after_a_transient_error(sqlstate, message, monkeypatch):
     monkeypatch.setattr(reconnecting_session, "_RETRY_PAUSE_SECONDS", 0)
-    node = FailingNode(sqlstate)
+    node = FailingNode(sqlstate, message)
     with reconnecting_session.RetryingSession(node.open) as session:
         assert session.run_sql("INSERT INTO t VALUES (1)") == []
     assert (node.opened, node.closed) == ([0, 1], 2)
 
 
 def test_retrying_session_reports_a_permanent_sql_error_at_once():
-    node = FailingNode("23505")
+    node = FailingNode("23505", "duplicate key value (text)=('failed to send RPC')")
     with reconnecting_session.RetryingSession(node.open) as session, pytest.raises(TaskError) as error:
         session.run_sql("INSERT INTO t VALUES (1)")
     assert error.value.reason == "constraint" and (node.opened, node.closed) == ([0], 1)
