@@ -351,7 +351,9 @@ replica_check:
       type: list
       elements: str
     nodes:
-      description: The nodes with damaged or suspect replicas, each with C(id), C(pod), C(answer), C(tables) and C(evidence).
+      description:
+        - The nodes with damaged or suspect replicas, each with C(id), C(pod), C(answer), C(tables) and C(evidence).
+        - If any table can have wrong values, C(tables) has the entry V(all time series).
       type: list
       elements: dict
     replace:

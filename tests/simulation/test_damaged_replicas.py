@@ -287,6 +287,14 @@ def test_accepted_values_do_not_hide_a_later_fault_of_the_same_node(clock):
     assert read_status(world)["replica_check"]["answer"] == "suspect"
 
 
+def test_two_nodes_are_not_blamed_for_the_extra_rows_of_one_whose_log_cannot_be_read(clock):
+    world = SeriesWorld(clock)
+    world.empty |= {(1, 2), (1, 3)}
+    world.series_logs[1].run_script = lambda _script: ""
+    check = read_status(world)["replica_check"]
+    assert (check["answer"], check["replace"]) == ("unknown", None)
+
+
 def test_empty_replica_cannot_be_accepted(clock):
     world = with_empty_replica(clock)
     world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = "2023-11-15T00:00:00Z"

@@ -11,16 +11,17 @@ from __future__ import annotations
 import json
 import typing as t
 from collections import Counter
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 
 from .._common import stored_format
 from .._common.log import suppress
 from .._common.times import to_unix_time
 from .._common.types import StrEnum
-from .series_log import Span
+from .series_log import ALL_TABLES, Span
 
 FORMAT = 1
 KEY_PREFIX = "findings-of-node-"
+ALL_SERIES = "all time series"  # instead of the name of a table
 _ACCEPTED = "wrong-values-accepted-until"  # a time that a user writes
 _MOST_STORED = 100  # for each node; a ConfigMap has room for 1 MiB
 
@@ -40,7 +41,7 @@ class Finding:
 
     node: int
     fault: Fault
-    table: str  # DATABASE.TABLE
+    table: str  # DATABASE.TABLE, or `ALL_SERIES`
     span: Span
     since: float  # Unix time
     evidence: str
@@ -59,6 +60,9 @@ class Finding:
 
     def concerns(self, node: int, span: Span) -> bool:
         return self.node == node and self.span.overlaps(span)
+
+    def for_all_tables(self) -> Finding:
+        return replace(self, table=ALL_SERIES, span=Span(ALL_TABLES))
 
     def to_dict(self) -> dict[str, t.Any]:
         return {**asdict(self), "fault": str(self.fault)}
@@ -79,18 +83,21 @@ def merge_findings(*groups: t.Iterable[Finding]) -> list[Finding]:
     return list(merged.values())
 
 
+def join_numerous_findings(findings: t.Sequence[Finding]) -> list[Finding]:
+    """Return the findings. If a node's entry has no room for its own, those about wrong values count for all tables."""
+    counts = Counter(finding.node for finding in findings)
+    return merge_findings(
+        item.for_all_tables() if item.may_have_wrong_values and counts[item.node] > _MOST_STORED else item
+        for item in findings
+    )
+
+
 def format_entry(findings: t.Sequence[Finding]) -> str:
     """Return the entry of the ConfigMap for the findings of one node."""
     # No count finds wrong values again, so they come first.
     ranked = sorted(findings, key=lambda finding: not finding.may_have_wrong_values)
     stored = [finding.to_dict() for finding in ranked[:_MOST_STORED]]
     return json.dumps({stored_format.FORMAT_KEY: FORMAT, "findings": stored}, sort_keys=True)
-
-
-def find_nodes_with_full_entry(stored: t.Iterable[Finding]) -> set[int]:
-    """Return the nodes that may have had more findings than their entry has room for."""
-    counts = Counter(finding.node for finding in stored)
-    return {node for node, count in counts.items() if count >= _MOST_STORED}
 
 
 def parse_findings(entries: t.Mapping[str, str], now: float) -> list[Finding]:

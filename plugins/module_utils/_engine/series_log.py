@@ -6,7 +6,7 @@ The log shows two faults of the database that leave no other trace (docs/en/know
 
 - A node cannot write a range that it has received. It goes on with an empty replica.
 - A node starts with a write-ahead log that has rows of devices which are gone, because their range has left or somebody
-  has deleted them. It may give these rows to other devices of the same table.
+  has deleted them. It may give these rows to other devices, also to those of other tables.
 
 The scripts run in a pod, with the store as $1. They print only the lines that matter, because a log has many megabytes.
 """
@@ -30,6 +30,8 @@ _LAST_RELEASE_THAT_KEEPS_DEVICES_APART = (3, 2, 1)
 # The log names no release. These lines of ts_engine.cpp begin the recovery in 3.0.0, 3.0.1, 3.1.0, 3.2.0 and 3.2.1.
 _HARMLESS_RECOVERY = re.compile(r"ts_engine\.cpp:(1809|1823|2136|2247|2280) ")
 _LAST_HASH = 2**63
+RANGE_LEFT = "a range had left it"
+ALL_TABLES = -1  # instead of the id of a table
 
 # The engine begins a new file after 10 MB, and deletes none.
 _READ_FILES = "cd \"$1/logs\" && export LC_ALL=C && ls TsEngine.*.log | tail -n {files} | xargs grep -ahE '{words}'"
@@ -64,7 +66,8 @@ class Span:
     last: int = _LAST_HASH
 
     def overlaps(self, other: Span) -> bool:
-        return self.table_id == other.table_id and self.first <= other.last and other.first <= self.last
+        """Return whether this span, which may be one of all tables, has a device of the other one."""
+        return self.table_id in (other.table_id, ALL_TABLES) and self.first <= other.last and other.first <= self.last
 
 
 @dataclass(frozen=True)
@@ -81,7 +84,7 @@ class NodeLog:
     """The events of one node that endanger its replicas."""
 
     failed_writes: tuple[Event, ...] = ()  # each with the range that was being received
-    risky_starts: tuple[Event, ...] = ()  # each with the table that may have wrong values since
+    risky_starts: tuple[Event, ...] = ()  # each with the table whose devices were gone
     received: tuple[Span, ...] = ()  # the last ranges that have arrived
     needs_checkpoint: bool = False  # whether a range has left since the last one
     recovered_at: float = 0.0  # when the node last ended the replay of its write-ahead log
@@ -133,7 +136,7 @@ def parse_events(output: str) -> NodeLog | None:
         elif event.text.startswith("Recover start"):
             is_harmless = bool(_HARMLESS_RECOVERY.search(line))
             tables = set() if is_harmless else {span.table_id for span in departed}
-            risky_starts += [Event(event.at, "a range had left it", Span(table)) for table in sorted(tables)]
+            risky_starts += [Event(event.at, RANGE_LEFT, Span(table)) for table in sorted(tables)]
             departed = []
         elif event.text.startswith("getEntityIdByPTag"):
             risky_starts += [] if is_harmless else [Event(event.at, "devices had been deleted", event.span)]

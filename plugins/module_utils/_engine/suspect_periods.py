@@ -3,8 +3,7 @@
 """The times in which a time series may have served wrong values, and their stored form. Pure.
 
 A finding ends with its repair, but the backups that were made meanwhile stay. So the journal's ConfigMap keeps the
-periods that are over in an entry of its own. If a fault concerns more tables than there is room for, one period stands
-for all of them.
+periods that are over in an entry of its own.
 """
 
 from __future__ import annotations
@@ -16,17 +15,17 @@ from dataclasses import asdict, dataclass, replace
 
 from .._common import stored_format
 from .._common.log import suppress
-from .findings import Finding, find_nodes_with_full_entry, parse_all_findings, read_time_of_acceptance
+from .findings import ALL_SERIES, Finding, parse_all_findings, read_time_of_acceptance
+from .series_log import ALL_TABLES
 
 FORMAT = 1
 KEY = "suspect-periods"
-ALL_TABLES = -1  # instead of the id of a table
 _MOST_STORED = 200  # the last ones; a ConfigMap has room for 1 MiB
 
 
 @dataclass(frozen=True)
 class SuspectPeriod:
-    """A time in which one time series had a replica that may have had wrong values."""
+    """A time in which one time series, or each, had a replica that may have had wrong values."""
 
     table_id: int
     table: str  # DATABASE.TABLE, when it began
@@ -47,7 +46,7 @@ class SuspectPeriod:
         return self.table_id in (table_id, ALL_TABLES)
 
     def for_all_tables(self) -> SuspectPeriod:
-        return replace(self, table_id=ALL_TABLES, table="any time series")
+        return replace(self, table_id=ALL_TABLES, table=ALL_SERIES)
 
     @classmethod
     def from_finding(cls, finding: Finding, until: float = math.inf) -> SuspectPeriod:
@@ -72,12 +71,10 @@ def list_periods(
     stored = parse_all_findings(entries)
     current = {finding for finding in stored if finding.since > accepted} if in_force is None else set(in_force)
     periods = _parse_ended_periods(entries)
-    cut_short = find_nodes_with_full_entry(stored)
     for finding in dict.fromkeys([*stored, *(in_force or ())]):
         if finding.may_have_wrong_values:
             end = accepted if finding.since <= accepted else now
-            period = SuspectPeriod.from_finding(finding, math.inf if finding in current else end)
-            periods.append(period.for_all_tables() if finding.node in cut_short else period)
+            periods.append(SuspectPeriod.from_finding(finding, math.inf if finding in current else end))
     return periods
 
 

@@ -68,7 +68,7 @@ def list_stored_periods(configmap: Object | None) -> list[SuspectPeriod]:
 def _check_logs_of_nodes(ctx: Context) -> LogCheck:
     observed = ctx.refresh_database_nodes()
     check = check_replicas(ctx, 0, is_for_backups=True)
-    periods = list_suspect_periods(ctx.observed, check.findings, check.of_dropped_tables)
+    periods = list_suspect_periods(ctx.observed, check.findings, check.ended_findings)
     if observed.nodes is None:
         return _without_logs(ctx.names, periods, observed.engine_silence)
     unread = [node for node in observed.member_nodes() if node.id not in check.logged_nodes]

@@ -7,10 +7,11 @@ import re
 import pytest
 
 from tests.e2e.replicas.cluster import NAME, Site
-from tests.e2e.replicas.readings import TABLE
+from tests.e2e.replicas.readings import COLUMNS, TABLE
 from tests.e2e.replicas.wrong_values import mix_up_devices
 from tests.support.kind.kindlab import IMAGE, on_node, temporary_place
 
+OTHER_TABLE = "works.pumps"
 pytestmark = [
     pytest.mark.thorough,
     pytest.mark.subjects("series", "backups"),
@@ -34,6 +35,9 @@ def back_up_before_and_after_fault(place):
     """Return the site, the option for the location, and the names of both backups. No finding is stored."""
     site = Site(place, IMAGE, seed=1)
     site.readings.write_history(10_000)
+    site.readings.execute("CREATE TS DATABASE works")
+    site.readings.execute(f"CREATE TABLE {OTHER_TABLE} {COLUMNS}")
+    site.readings.execute(f"INSERT INTO {OTHER_TABLE} VALUES (now(), 1, 1)")
     location = {"backup_location": place.home / "backups"}
     site.must_play("backup", **location)
     mix_up_devices(site, [0])
@@ -76,7 +80,8 @@ def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(plac
     assert read_totals(site, f"{TABLE}_latest") == site.readings.totals
 
 
-def test_restore_of_a_dropped_table_finds_the_fault_in_the_logs(place):
+def test_restore_finds_the_fault_of_a_dropped_table_in_the_logs_and_doubts_the_others_too(place):
     site, location, good, _wrong = back_up_before_and_after_fault(place)
     site.readings.execute(f"DROP TABLE {TABLE}")
     assert_latest_is_refused(site, "restore", good, restore_tables=TABLE, **location)
+    assert_latest_is_refused(site, "restore", good, restore_tables=f"{OTHER_TABLE}={OTHER_TABLE}_latest", **location)

@@ -14,7 +14,8 @@ from dataclasses import replace
 
 from ..._common.errors import Reason
 from ..._common.times import to_unix_time
-from ..._engine.suspect_periods import ALL_TABLES, SuspectPeriod
+from ..._engine.series_log import ALL_TABLES
+from ..._engine.suspect_periods import SuspectPeriod
 from ..refusals import ignore_failures
 from ..storage.destination import Destination
 from . import backup_files

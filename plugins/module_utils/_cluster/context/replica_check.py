@@ -22,7 +22,7 @@ from ..._common.types import Object
 from ..._common.wording import join_first_few, pluralize
 from ..._engine import series_log
 from ..._engine.errors import EngineError
-from ..._engine.findings import Fault, Finding, merge_findings
+from ..._engine.findings import Fault, Finding, join_numerous_findings, merge_findings
 from ..._engine.release_pairs import parse_build
 from ..._engine.replica_counts import Comparison, Layout, SeriesRange, compare_replicas, read_layout
 from ..._engine.series_log import NodeLog
@@ -70,12 +70,17 @@ def check_replicas(
     while not is_repeated and _is_recovery_still_to_come(observed, logs):
         time.sleep(1)
         logs = read_logs(ctx, files)
-    findings = _find_faults_in_logs(ctx, logs, stored, layout, files)
+    logged = _find_faults_in_logs(observed, logs, layout)
+    # Accepted findings go before the merge, in which they would hide newer ones.
+    unaccepted = replica_findings.omit_accepted_findings(observed, logged)
+    findings = _add_bad_copies(ctx, merge_findings(stored, unaccepted), logs, layout, files)
     comparison = _count(ctx, layout, findings, logs, seconds)
     findings = replica_damage.add_short_replicas(findings, comparison, time.time())
-    of_dropped_tables = tuple(finding for finding in findings if finding.span.table_id not in layout.tables)
-    findings = replica_damage.select_findings_in_force(findings, observed, layout)
-    check = replace(_build_check(observed, layout, findings, comparison, logs), of_dropped_tables=of_dropped_tables)
+    accepted = sorted(set(logged) - set(unaccepted), key=lambda finding: (finding.since, finding.node))
+    of_dropped_tables = [finding for finding in findings if not replica_damage.has_table(layout, finding)]
+    findings = join_numerous_findings(replica_damage.select_findings_in_force(findings, observed, layout))
+    check = _build_check(observed, layout, findings, comparison, logs)
+    check = replace(check, ended_findings=(*accepted, *of_dropped_tables))
     if stores_findings:
         _store_findings(ctx, check)
     return check
@@ -149,18 +154,21 @@ def _is_recovery_still_to_come(observed: Observed, logs: t.Mapping[int, NodeLog]
     return any(start and log.recovered_at < start <= time.time() < start + _RECOVERY_SECONDS for log, start in starts)
 
 
-def _find_faults_in_logs(
-    ctx: Context, logs: t.Mapping[int, NodeLog], stored: t.Sequence[Finding], layout: Layout, files: int
-) -> list[Finding]:
-    releases = {node.id: parse_build(node.build) for node in ctx.observed.nodes or ()}
-    logged = (
-        replica_damage.find_faults_in_log(node, log, layout, may_mix_devices=series_log.may_mix_devices(releases[node]))
+def _find_faults_in_logs(observed: Observed, logs: t.Mapping[int, NodeLog], layout: Layout) -> list[Finding]:
+    may_mix = {node.id: series_log.may_mix_devices(parse_build(node.build)) for node in observed.nodes or ()}
+    return [
+        finding
         for node, log in logs.items()
-    )
-    # Accepted findings go before the merge, in which they would hide newer ones.
-    groups = (replica_findings.omit_accepted_findings(ctx.observed, group) for group in (stored, *logged))
-    findings = merge_findings(*groups)
-    spreading = [item for item in findings if item.fault is Fault.FAILED_WRITE or item.span.table_id in layout.tables]
+        for finding in replica_damage.find_faults_in_log(node, log, layout, may_mix_devices=may_mix[node])
+    ]
+
+
+def _add_bad_copies(
+    ctx: Context, findings: list[Finding], logs: t.Mapping[int, NodeLog], layout: Layout, files: int
+) -> list[Finding]:
+    spreading = [
+        item for item in findings if item.fault is Fault.FAILED_WRITE or replica_damage.has_table(layout, item)
+    ]
     if not spreading:
         return findings
     nodes = _list_running_nodes(ctx.observed)
@@ -185,13 +193,17 @@ def _count(
         start = item.span.table_id, item.span.first
         return start not in found, start not in received
 
+    def may_have_extra_rows(node: int, item: SeriesRange) -> bool:
+        is_only_one_without_log = item.nodes - logs.keys() == {node}
+        return is_only_one_without_log or replica_damage.is_affected(mixed_up, node, item.span)
+
     try:
         return compare_replicas(
             ctx.engine.run_query,
             sorted(shuffled, key=rank),
             layout.live_nodes,
             seconds,
-            may_have_extra_rows=lambda node, item: replica_damage.is_affected(mixed_up, node, item.span),
+            may_have_extra_rows=may_have_extra_rows,
             is_known_short=lambda item: item.span in short,
         )
     except EngineError as error:
@@ -203,7 +215,7 @@ def _store_findings(ctx: Context, check: ReplicaCheck) -> None:
     """Store the findings if they have changed. An account that may only read goes without."""
     names = ctx.names
     configmaps = ctx.observed.objects["ConfigMap"]
-    entries = replica_findings.build_changed_entries(ctx.observed, check.findings, check.of_dropped_tables)
+    entries = replica_findings.build_changed_entries(ctx.observed, check.findings, check.ended_findings)
     if not entries or ctx.call.check or names.journal not in configmaps:
         return
     with suppress(KubeError):

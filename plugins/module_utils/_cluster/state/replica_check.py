@@ -11,11 +11,12 @@ from ..._common.remedy import Remedy
 from ..._common.times import format_utc
 from ..._common.types import StrEnum
 from ..._common.wording import join_first_few, pluralize
-from ..._engine.findings import Fault, Finding, merge_findings
+from ..._engine.findings import ALL_SERIES, Fault, Finding, merge_findings
 from .observed import Observed
 from .replica_findings import find_pod_of_node, read_stored_findings
 
 _MOST_NAMED = 3
+_MOST_RESTORED_SINGLY = 20
 
 
 class Answer(StrEnum):
@@ -56,7 +57,7 @@ class ReplicaCheck:
     risks: t.Mapping[int, NodeRisk] = field(default_factory=dict)  # by node id, if there are findings
     tables_without_sound_replica: tuple[str, ...] = ()
     logged_nodes: tuple[int, ...] = ()  # those whose log was read
-    of_dropped_tables: tuple[Finding, ...] = ()  # they matter only for backups
+    ended_findings: tuple[Finding, ...] = ()  # accepted, or of dropped tables; they matter only for backups
 
     def __bool__(self) -> bool:
         return bool(self.coverage.ranges or self.findings or self.gaps)
@@ -80,9 +81,7 @@ class ReplicaCheck:
     def to_dict(self) -> dict[str, t.Any]:
         """Return the check as JSON, for the next call of a run."""
         risks = {str(node): asdict(risk) for node, risk in self.risks.items()}
-        findings = {
-            name: [item.to_dict() for item in getattr(self, name)] for name in ("findings", "of_dropped_tables")
-        }
+        findings = {name: [item.to_dict() for item in getattr(self, name)] for name in ("findings", "ended_findings")}
         return {**asdict(self), **findings, "risks": risks}
 
     @classmethod
@@ -97,7 +96,7 @@ class ReplicaCheck:
             },
             tuple(stored["tables_without_sound_replica"]),
             tuple(stored["logged_nodes"]),
-            tuple(map(Finding.from_dict, stored["of_dropped_tables"])),
+            tuple(map(Finding.from_dict, stored["ended_findings"])),
         )
 
 
@@ -157,9 +156,12 @@ def list_tables_to_restore(check: ReplicaCheck, observed: Observed) -> list[str]
     return sorted({table for node in check.nodes for table in check.risk_of(node).needed_for})
 
 
-def format_restore_names(tables: t.Sequence[str]) -> str:
-    """Return the value of `kaiwudb_restore_tables` that restores these tables beside the damaged ones."""
-    return ",".join(f"{table}={table}_restored" for table in tables)
+def build_options_of_restore(tables: t.Sequence[str]) -> dict[str, str]:
+    """Return the options that restore these tables beside the damaged ones; for many tables, their whole databases."""
+    option, names = "restore_tables", tables
+    if len(tables) > _MOST_RESTORED_SINGLY:
+        option, names = "restore_databases", sorted({table.partition(".")[0] for table in tables})
+    return {option: ",".join(f"{name}={name}_restored" for name in names)}
 
 
 def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, Remedy]:
@@ -167,14 +169,16 @@ def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) ->
     since = min(finding.since for finding in check.findings)
     is_too_risky = len(check.nodes) > 1 and not set(tables) <= set(check.tables_without_sound_replica)
     cause = "During a repair, other nodes with findings could copy their replicas over the sound ones. "
+    outlasts_tables = any(finding.table == ALL_SERIES for finding in check.findings)
+    acceptance = ". At the end, accept the values, as that page shows" if outlasts_tables else ""
     sentence = (
         f"{cause if is_too_risky else ''}"
         f"No sound replica is certain to remain of {join_first_few(tables, _MOST_NAMED)}. Unless the devices can "
         "send their rows again (docs/en/damaged-replicas.md), restore a backup from before "
         f"{format_utc(since)} under other names (kaiwudb_restore_backup chooses it), copy the newer rows that are "
-        "right, then drop the damaged tables and rename the restored ones:"
+        f"right, then drop the damaged tables and rename the restored ones{acceptance}:"
     )
-    return sentence, Remedy("restore", {"restore_tables": format_restore_names(tables)}, is_decision=True)
+    return sentence, Remedy("restore", build_options_of_restore(tables), is_decision=True)
 
 
 def describe_repair(check: ReplicaCheck, observed: Observed) -> tuple[str, Remedy]:

@@ -10,7 +10,7 @@ from collections import defaultdict
 from ..._common.times import format_utc
 from ..._engine.findings import Fault, Finding, merge_findings
 from ..._engine.replica_counts import Comparison, Layout, SeriesRange
-from ..._engine.series_log import NodeLog, Span, Transfer
+from ..._engine.series_log import ALL_TABLES, RANGE_LEFT, NodeLog, Span, Transfer
 from .observed import Observed
 
 _CLOCK_OFFSET = 1.0  # seconds; a node ends itself if its clock is off by half of that
@@ -29,9 +29,10 @@ def find_faults_in_log(node: int, log: NodeLog, layout: Layout, *, may_mix_devic
         )
     for event in log.risky_starts if may_mix_devices else ():
         evidence = f"it was killed just after {event.text}, and may have mixed up devices at {format_utc(event.at)}"
-        findings.append(
-            Finding(node, Fault.RISKY_START, _name_table(layout, event.span), event.span, event.at, evidence)
-        )
+        finding = Finding(node, Fault.RISKY_START, _name_table(layout, event.span), event.span, event.at, evidence)
+        # The ranges of a dropped table leave too, but its rows are not replayed.
+        may_be_of_dropped_table = event.text == RANGE_LEFT and event.span.table_id not in layout.tables
+        findings.append(finding if may_be_of_dropped_table else finding.for_all_tables())
     return findings
 
 
@@ -56,7 +57,7 @@ def follow_copies(
         known = by_table[span.table_id]
         sources = [
             finding.node
-            for finding in known
+            for finding in (*known, *by_table[ALL_TABLES])
             if finding.span.overlaps(span)
             and finding.since <= sent_at
             and (finding.node == sender or (sender is None and finding.node not in transfers))
@@ -101,11 +102,16 @@ def is_affected(findings: t.Iterable[Finding], node: int, span: Span) -> bool:
     return any(finding.concerns(node, span) for finding in findings)
 
 
+def has_table(layout: Layout, finding: Finding) -> bool:
+    """Return whether a time series still exists that the finding is about."""
+    return bool(layout.ranges) if finding.span.table_id == ALL_TABLES else finding.span.table_id in layout.tables
+
+
 def select_findings_in_force(findings: t.Sequence[Finding], observed: Observed, layout: Layout) -> list[Finding]:
     """Return the findings that still matter.
 
-    All end when their node has left. One about wrong values also ends with its table, and one about a bad copy when
-    that has moved on. A failed write may have spoilt files that all tables share.
+    All end when their node has left. One about a single table also ends with that, and one about a bad copy when that
+    has moved on. A failed write may have spoilt files that all tables share.
     """
     holders = {node for item in layout.ranges for node in item.nodes}
     members = {node.id for node in observed.member_nodes() if not node.is_decommissioning or node.id in holders}
@@ -118,9 +124,9 @@ def select_findings_in_force(findings: t.Sequence[Finding], observed: Observed, 
     }
 
     def is_in_force(finding: Finding) -> bool:
-        if finding.fault is Fault.BAD_COPY:
+        if finding.fault is Fault.BAD_COPY and finding.span.table_id != ALL_TABLES:
             return finding in held
-        return finding.fault is Fault.FAILED_WRITE or finding.span.table_id in layout.tables
+        return finding.fault is Fault.FAILED_WRITE or has_table(layout, finding)
 
     return [finding for finding in findings if finding.node in members and is_in_force(finding)]
 
@@ -129,8 +135,13 @@ def find_sound_nodes(findings: t.Sequence[Finding], observed: Observed, layout: 
     """Return the ranges that have a damaged or suspect replica, each with the members that have a sound one."""
     members = {node.id for node in observed.member_nodes()}
     by_table = _group_by_table(findings)
+    of_all_tables = {finding.node for finding in by_table[ALL_TABLES]}
     affected = {
-        item: {node for node in item.nodes if is_affected(by_table[item.span.table_id], node, item.span)}
+        item: {
+            node
+            for node in item.nodes
+            if node in of_all_tables or is_affected(by_table[item.span.table_id], node, item.span)
+        }
         for item in layout.ranges
     }
     return {item: set(item.nodes & members) - nodes for item, nodes in affected.items() if nodes}

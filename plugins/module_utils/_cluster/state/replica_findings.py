@@ -31,13 +31,13 @@ def has_stored_findings(observed: Observed, node_id: int) -> bool:
 
 
 def list_suspect_periods(
-    observed: Observed, findings: t.Sequence[Finding], of_dropped_tables: t.Sequence[Finding] = ()
+    observed: Observed, findings: t.Sequence[Finding], ended_findings: t.Sequence[Finding] = ()
 ) -> list[SuspectPeriod]:
     """Return the stored periods, and those of the stored findings and of these, which a check has just returned."""
     entries = _read_configmap(observed)
     # Backups have their times from the database's clock.
     now = next((node.seen_at for node in observed.nodes or () if node.seen_at), observed.at.timestamp())
-    unnoticed = suspect_periods.list_unnoticed_periods(entries, now, [*findings, *of_dropped_tables])
+    unnoticed = suspect_periods.list_unnoticed_periods(entries, now, [*findings, *ended_findings])
     return [*unnoticed, *suspect_periods.list_periods(entries, now, findings)]
 
 
@@ -50,12 +50,12 @@ def list_repaired_tables(observed: Observed, moment: float) -> list[str]:
 
 
 def build_changed_entries(
-    observed: Observed, findings: t.Sequence[Finding], of_dropped_tables: t.Sequence[Finding] = ()
+    observed: Observed, findings: t.Sequence[Finding], ended_findings: t.Sequence[Finding] = ()
 ) -> dict[str, str | None]:
     """Return the entries of the ConfigMap that have to change to store exactly these findings. None deletes one."""
     stored = _read_configmap(observed)
     entries: dict[str, str | None] = {key: None for key in stored if key.startswith(KEY_PREFIX)}
-    periods = list_suspect_periods(observed, findings, of_dropped_tables)
+    periods = list_suspect_periods(observed, findings, ended_findings)
     entries[suspect_periods.KEY] = suspect_periods.format_ended_periods(periods)
     for node in {finding.node for finding in findings}:
         entries[f"{KEY_PREFIX}{node}"] = format_entry([finding for finding in findings if finding.node == node])

@@ -16,7 +16,7 @@ from ..spec.operation_names import OperationName
 from ..state.engine_health import MAX_FILL_PERCENT
 from ..state.journal import NODE_OPERATIONS, Operation
 from ..state.pause import END_PAUSE
-from ..state.replica_check import format_restore_names
+from ..state.replica_check import build_options_of_restore
 from ..state.stuck_ranges import choose_remedy_for_stuck_ranges
 from ..state.way_back import build_end_of_maintenance
 from .condition import ClusterInfo, State
@@ -95,7 +95,7 @@ def _find_replica_problems(check: Data) -> t.Iterator[Finding]:
             remedies=[Remedy("replace_node", {"node": node["pod"]})] if is_next else [],
         )
     if tables := check.get("restore"):
-        restore = Remedy("restore", {"restore_tables": format_restore_names(tables)})
+        restore = Remedy("restore", build_options_of_restore(tables))
         yield Finding(FindingKind.NO_SOUND_REPLICA, State.BAD, facts={"tables": tables}, remedies=[restore])
     if check.get("gaps"):
         facts = {"compared": check["compared"], "ranges": check["ranges"], "why": "; ".join(check["gaps"])}

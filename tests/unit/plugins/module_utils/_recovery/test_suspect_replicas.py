@@ -16,8 +16,13 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Reason, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import Fault, Finding, format_entry
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Span
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import (
+    Fault,
+    Finding,
+    format_entry,
+    join_numerous_findings,
+)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import ALL_TABLES, Span
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect_periods import (
     KEY,
     SuspectPeriod,
@@ -97,13 +102,26 @@ def test_period_of_wrong_values_outlives_its_finding(clock, end):
     clock.now += 100
     end(world)
     ended = max(read_periods(world), key=lambda period: period.until)
-    assert (ended.table_id, ended.since) == (78, found.since)
+    assert (ended.table_id, ended.since) == (ALL_TABLES, found.since)
     assert ended.has_ended
     assert ended.until >= found.since + 99
     clock.now += 100
     assert read_status(world)["replica_check"]["answer"] == "equal"
     assert "findings-of-node-1" not in world["ConfigMap/kw-journal"]["data"]
     assert read_periods(world) == check_logs(world, NAMES, ModuleCall()).periods == [ended]
+
+
+def test_acceptance_before_any_check_leaves_the_backups_since_the_fault_suspect(clock):
+    world = with_unnoticed_kill(clock)
+    fault = clock.time()
+    clock.now += 100
+    accept_values(world)
+    assert read_status(world)["replica_check"]["answer"] == "equal"
+    [period] = read_periods(world)
+    assert period.since <= fault < fault + 100 <= period.until
+    clock.now += 100
+    read_status(world)
+    assert read_periods(world) == [period]
 
 
 def test_acceptance_of_an_earlier_time_clears_no_backup_from_before_the_check(clock):
@@ -123,7 +141,7 @@ def test_restore_finds_a_fault_that_no_check_has_seen(clock, tables, check):
     world = with_unnoticed_kill(clock)
     world.series = tables
     assert read_periods(world) == []
-    assert {period.table_id for period in read_periods(world, ModuleCall(check=check))} == {78}
+    assert {period.table_id for period in read_periods(world, ModuleCall(check=check))} == {ALL_TABLES}
     assert bool(read_periods(world)) != check
     world.writes.clear()
     read_periods(world, ModuleCall(check=check))
@@ -161,7 +179,7 @@ def test_restore_uses_the_stored_periods_if_the_check_of_logs_fails(clock, monke
     world = with_unnoticed_kill(clock)
     read_status(world)
     monkeypatch.setattr(f"{check_logs.__module__}.check_logs", fail)
-    assert {period.table_id for period in read_periods(world, ModuleCall())} == {78}
+    assert {period.table_id for period in read_periods(world, ModuleCall())} == {ALL_TABLES}
 
 
 def test_periods_of_another_cluster_with_the_same_name_do_not_count(clock):
@@ -187,7 +205,7 @@ def test_journal_keeps_the_last_periods_and_joins_those_that_overlap():
 def test_journal_forgets_none_of_thousands_of_suspect_tables(nodes):
     tables = range(100, 5100)
     findings = [
-        Finding(table % nodes, Fault.RISKY_START, f"plant.t{table}", Span(table), 100.0, "it was killed")
+        Finding(table % nodes, Fault.BAD_COPY, f"plant.t{table}", Span(table), 100.0, "it got a copy")
         for table in tables
     ]
     entries = {}
@@ -195,7 +213,7 @@ def test_journal_forgets_none_of_thousands_of_suspect_tables(nodes):
     def check(now, found):
         observed = Observed(NAMES, None, {}, Journal(), nodes=(row(1, 0, seen_at=now),))
         observed = observed.with_replaced_objects(ConfigMap={NAMES.journal: {"data": entries}})
-        changed = build_changed_entries(observed, found)
+        changed = build_changed_entries(observed, join_numerous_findings(found))
         entries.update(changed)
         for key in [key for key, text in changed.items() if text is None]:
             del entries[key]
