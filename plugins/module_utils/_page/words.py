@@ -73,8 +73,9 @@ WORDS: dict[str, tuple[str, str]] = {
     "replicas_damaged": ("has damaged replicas of {tables}: {why}", "{tables} 的副本已损坏：{why}"),
     "replicas_suspect": ("has suspect replicas of {tables}: {why}", "{tables} 的副本可疑：{why}"),
     "no_sound_replica": (
-        "{tables}: no replica is known to be sound, so restore a backup from before the damage",
-        "{tables}：没有确认完好的副本，请恢复损坏之前的备份",
+        "{tables}: no replica is known to be sound, so restore a backup from before the damage; if a node was killed, "
+        "then accept the values (docs/en/damaged-replicas.md)",
+        "{tables}：没有确认完好的副本，请恢复损坏之前的备份；如果是节点被强制终止，之后还要确认数值正确（docs/zh/damaged-replicas.md）",
     ),
     "replicas_unknown": (
         "{compared:number} of {ranges:range} of time series were compared: {why}",
