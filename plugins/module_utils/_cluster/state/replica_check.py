@@ -158,10 +158,14 @@ def list_tables_to_restore(check: ReplicaCheck, observed: Observed) -> list[str]
 
 def build_options_of_restore(tables: t.Sequence[str]) -> dict[str, str]:
     """Return the options that restore these tables beside the damaged ones; for many tables, their whole databases."""
-    option, names = "restore_tables", tables
-    if len(tables) > _MOST_RESTORED_SINGLY:
-        option, names = "restore_databases", sorted({table.partition(".")[0] for table in tables})
-    return {option: ",".join(f"{name}={name}_restored" for name in names)}
+    if len(tables) <= _MOST_RESTORED_SINGLY:
+        return {"restore_tables": _format_restore_names(tables)}
+    databases = sorted({table.partition(".")[0] for table in tables})
+    return {"restore_databases": _format_restore_names(databases)}
+
+
+def _format_restore_names(names: t.Iterable[str]) -> str:
+    return ",".join(f"{name}={name}_restored" for name in names)
 
 
 def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, Remedy]:
