@@ -9,6 +9,10 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.replica_check import (
+    ReplicaCheck,
+    describe_way_through_backup,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.replica_findings import (
     build_changed_entries,
     list_suspect_periods,
@@ -228,6 +232,28 @@ def test_journal_forgets_none_of_thousands_of_suspect_tables(nodes):
     assert is_each_table_suspect_at(350)
     check(400.0, [])
     assert [is_each_table_suspect_at(moment) for moment in (50, 150, 350, 450)] == [False, True, True, False]
+
+
+def test_check_stores_one_finding_for_all_tables_if_a_node_has_too_many_bad_copies(clock):
+    world = SeriesWorld(clock)
+    copies = [
+        Finding(1, Fault.BAD_COPY, "plant.meters", Span(78, first, first), 100.0, "it got a copy")
+        for first in range(120)
+    ]
+    entries = world["ConfigMap/kw-journal"]["data"]
+    entries["findings-of-node-1"] = format_entry(copies[:60])
+    entries["findings-of-node-1-more"] = format_entry(copies[60:])
+    [node] = read_status(world)["replica_check"]["nodes"]
+    assert node["tables"] == ["all time series"]
+
+
+def test_way_through_a_backup_ends_with_an_acceptance_if_a_node_was_killed():
+    killed = Finding(1, Fault.RISKY_START, "plant.meters", Span(78), 100.0, "it was killed").for_all_tables()
+    short = Finding(1, Fault.SHORT, "plant.meters", Span(78), 100.0, "it lacks rows")
+    sentences = [
+        describe_way_through_backup(ReplicaCheck(findings=(each,)), ["plant.meters"])[0] for each in (killed, short)
+    ]
+    assert ["accept the values" in sentence for sentence in sentences] == [True, False]
 
 
 def test_finding_of_wrong_values_is_stored_beside_many_short_replicas():
