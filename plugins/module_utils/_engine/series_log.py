@@ -6,7 +6,8 @@ The log shows two faults of the database that leave no other trace (docs/en/know
 
 - A node cannot write a range that it has received. It goes on with an empty replica.
 - A node starts with a write-ahead log that has rows of devices which are gone, because their range has left or somebody
-  has deleted them. It may give these rows to other devices, also to those of other tables.
+  has deleted them. It may give these rows to other devices, also to those of other tables. A dropped table counts too,
+  because the engine keeps it until `gc.ttlseconds` have passed.
 
 The scripts run in a pod, with the store as $1. They print only the lines that matter, because a log has many megabytes.
 """
@@ -30,7 +31,6 @@ _LAST_RELEASE_THAT_KEEPS_DEVICES_APART = (3, 2, 1)
 # The log names no release. These lines of ts_engine.cpp begin the recovery in 3.0.0, 3.0.1, 3.1.0, 3.2.0 and 3.2.1.
 _HARMLESS_RECOVERY = re.compile(r"ts_engine\.cpp:(1809|1823|2136|2247|2280) ")
 _LAST_HASH = 2**63
-RANGE_LEFT = "a range had left it"
 ALL_TABLES = -1  # instead of the id of a table
 
 # The engine begins a new file after 10 MB, and deletes none.
@@ -136,7 +136,7 @@ def parse_events(output: str) -> NodeLog | None:
         elif event.text.startswith("Recover start"):
             is_harmless = bool(_HARMLESS_RECOVERY.search(line))
             tables = set() if is_harmless else {span.table_id for span in departed}
-            risky_starts += [Event(event.at, RANGE_LEFT, Span(table)) for table in sorted(tables)]
+            risky_starts += [Event(event.at, "a range had left it", Span(table)) for table in sorted(tables)]
             departed = []
         elif event.text.startswith("getEntityIdByPTag"):
             risky_starts += [] if is_harmless else [Event(event.at, "devices had been deleted", event.span)]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""On the real database: a node has wrong values, but a backup cannot read its log."""
+"""On the real database: a node has wrong values, but its log cannot be read."""
 
 import re
 
@@ -83,5 +83,26 @@ def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(plac
 def test_restore_finds_the_fault_of_a_dropped_table_in_the_logs_and_doubts_the_others_too(place):
     site, location, good, _wrong = back_up_before_and_after_fault(place)
     site.readings.execute(f"DROP TABLE {TABLE}")
+    has_succeeded, output = site.run([*site.build_command("remove", deletion_protection=False), "--check"])
+    assert (has_succeeded, "may have wrong values of all time series" in output) == (True, True)
     assert_latest_is_refused(site, "restore", good, restore_tables=TABLE, **location)
     assert_latest_is_refused(site, "restore", good, restore_tables=f"{OTHER_TABLE}={OTHER_TABLE}_latest", **location)
+
+
+def test_extra_rows_are_blamed_on_their_node_once_its_old_log_is_back(place):
+    site = Site(place, IMAGE, seed=1)
+    site.readings.write_history(10_000)
+    mix_up_devices(site, [0], adds_rows=True)
+    if site.check_replicas()["answer"] == "equal":
+        pytest.skip("this release does not mix up devices")
+    rename_in_store(place, "logs", "hidden")
+    check = site.check_replicas()
+    assert (check["answer"], check["replace"]) == ("suspect", None)
+
+    has_succeeded, output = site.run(site.build_command("restart"))
+    assert (has_succeeded, "is damaged" in output) == (False, True)
+    store = place.directory(NAME, 0)
+    on_node(place.kube_node_of_volume(NAME, 0), "sh", "-c", 'cp "$1"/hidden/TsEngine.*.log "$1/logs"', "sh", store)
+    assert [node["pod"] for node in site.check_replicas()["nodes"]] == [f"{NAME}-0"]
+    site.must_play("replace_node", node=f"{NAME}-0")
+    assert (site.check_replicas()["answer"], site.readings.find_wrong_devices()) == ("equal", [])

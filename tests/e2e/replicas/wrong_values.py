@@ -19,13 +19,15 @@ def kill_and_await_restart(site, pod):
     site.await_calm()
 
 
-def mix_up_devices(site, ordinals):
+def mix_up_devices(site, ordinals, *, adds_rows=False):
     readings = site.readings
     readings.execute(f"SET CLUSTER SETTING {INTERVAL} = '10m'")
     time.sleep(65)  # the running interval ends first, and the database tells that only in its log
     for _write in range(10):
         readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
     for device in range(80, 100):
+        if adds_rows:  # no other device has a row of this moment
+            readings.execute(f"INSERT INTO {TABLE} VALUES (now(), 1, {device})")
         readings.execute(f"DELETE FROM {TABLE} WHERE device = {device}")
         del readings.totals[device]
     for ordinal in ordinals:

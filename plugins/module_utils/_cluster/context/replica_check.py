@@ -17,6 +17,7 @@ import time
 import typing as t
 from dataclasses import replace
 
+from ..._common.errors import TaskError
 from ..._common.log import log_ignored_error, suppress
 from ..._common.types import Object
 from ..._common.wording import join_first_few, pluralize
@@ -26,6 +27,7 @@ from ..._engine.findings import Fault, Finding, join_numerous_findings, merge_fi
 from ..._engine.release_pairs import parse_build
 from ..._engine.replica_counts import Comparison, Layout, SeriesRange, compare_replicas, read_layout
 from ..._engine.series_log import NodeLog
+from ..._engine.suspect_periods import SuspectPeriod
 from ..._kube.errors import KubeError
 from ..state import lost_node, replica_damage, replica_findings
 from ..state.engine_health import EngineHealth
@@ -73,9 +75,10 @@ def check_replicas(
     logged = _find_faults_in_logs(observed, logs, layout)
     # Accepted findings go before the merge, in which they would hide newer ones.
     unaccepted = replica_findings.omit_accepted_findings(observed, logged)
+    stored = replica_damage.omit_mismeasured(stored, unaccepted, layout)
     findings = _add_bad_copies(ctx, merge_findings(stored, unaccepted), logs, layout, files)
     comparison = _count(ctx, layout, findings, logs, seconds)
-    findings = replica_damage.add_short_replicas(findings, comparison, time.time())
+    findings = replica_damage.add_short_replicas(findings, comparison, layout.live_nodes - logs.keys(), time.time())
     accepted = sorted(set(logged) - set(unaccepted), key=lambda finding: (finding.since, finding.node))
     of_dropped_tables = [finding for finding in findings if not replica_damage.has_table(layout, finding)]
     findings = join_numerous_findings(replica_damage.select_findings_in_force(findings, observed, layout))
@@ -92,6 +95,17 @@ def check_replicas_briefly(ctx: Context, health: EngineHealth | None, *, stores_
         with suppress(KubeError):
             return check_replicas(ctx, STATUS_SECONDS, stores_findings=stores_findings)
     return add_stored_findings(ReplicaCheck(), ctx.observed)
+
+
+def find_suspect_periods_briefly(ctx: Context) -> list[SuspectPeriod]:
+    """Return the periods that the journal and the logs show. If the answer might never come, return the stored ones."""
+    with suppress(KubeError, EngineError, TaskError):
+        does_answer = ctx.observed.ready_pods and ctx.refresh_database_nodes().nodes
+        health = ctx.read_health() if does_answer else None
+        if health and not health.assess_replication(ctx.observed).unavailable:
+            check = check_replicas(ctx, 0, stores_findings=False, is_for_backups=True)
+            return replica_findings.list_suspect_periods(ctx.observed, check.findings, check.ended_findings)
+    return replica_findings.read_stored_periods(ctx.observed)
 
 
 def check_replicas_once(ctx: Context, seconds: float | None = None) -> ReplicaCheck:
@@ -194,8 +208,7 @@ def _count(
         return start not in found, start not in received
 
     def may_have_extra_rows(node: int, item: SeriesRange) -> bool:
-        is_only_one_without_log = item.nodes - logs.keys() == {node}
-        return is_only_one_without_log or replica_damage.is_affected(mixed_up, node, item.span)
+        return replica_damage.is_affected(mixed_up, node, item.span)
 
     try:
         return compare_replicas(
@@ -215,7 +228,8 @@ def _store_findings(ctx: Context, check: ReplicaCheck) -> None:
     """Store the findings if they have changed. An account that may only read goes without."""
     names = ctx.names
     configmaps = ctx.observed.objects["ConfigMap"]
-    entries = replica_findings.build_changed_entries(ctx.observed, check.findings, check.ended_findings)
+    lasting = [finding for finding in check.findings if finding.fault is not Fault.DISPUTED]
+    entries = replica_findings.build_changed_entries(ctx.observed, lasting, check.ended_findings)
     if not entries or ctx.call.check or names.journal not in configmaps:
         return
     with suppress(KubeError):

@@ -18,6 +18,7 @@ from ..._common.quantities import format_bytes
 from ..._common.times import format_rounded_duration, format_utc, to_unix_time
 from ..._common.types import Object
 from ..._common.wording import join_first_few, pluralize
+from ..._engine.suspect_periods import SuspectPeriod
 from ..._kube.client import Client
 from ..._kube.errors import KubeError
 from ..spec import backup_schedule, cron, workers
@@ -26,7 +27,7 @@ from ..spec.names import BACKUP, EXCERPT, IDENTITY, PROVED, Names, annotations_o
 from ..spec.spec import Spec
 from .observed import Observed
 from .pods import find_condition
-from .replica_findings import list_repaired_tables
+from .replica_findings import read_stored_periods
 
 
 @dataclass(frozen=True)
@@ -177,9 +178,32 @@ def _build_newest_backup(stored: t.Mapping[str, t.Any]) -> NewestBackup:
     return NewestBackup(**stored_format.select_fields_of_right_type(NewestBackup, stored))
 
 
+def _select_periods_of_newest_backup(backups: BackupState, periods: t.Iterable[SuspectPeriod]) -> list[SuspectPeriod]:
+    moment = to_unix_time(backups.last.at) if backups.last else None  # in whole seconds
+    return [period for period in periods if moment and period.since <= moment + 1 <= period.until]
+
+
 def add_suspect_tables(backups: BackupState, observed: Observed) -> BackupState:
-    tables = list_repaired_tables(observed, to_unix_time(backups.last.at) or 0) if backups.last else []
+    """Return the state with the time series that were suspect during the newest backup, once all have been repaired."""
+    periods = read_stored_periods(observed)
+    if not all(period.has_ended for period in periods):
+        return backups
+    tables = sorted({period.table for period in _select_periods_of_newest_backup(backups, periods)})
     return replace(backups, suspect=join_first_few(tables, 3))
+
+
+def warn_of_forgotten_doubts(backups: BackupState, known: t.Iterable[SuspectPeriod], name: str) -> list[str]:
+    """Return a warning for a removal if only the cluster may know that its backups are suspect."""
+    periods = _select_periods_of_newest_backup(backups, known)
+    if not periods:
+        return []
+    tables = join_first_few(sorted({period.table for period in periods}), 3)
+    since = format_utc(min(period.since for period in periods))
+    return [
+        f"the backups of {name} since {since} may have wrong values of {tables}. They look complete once the cluster "
+        "is removed, unless playbook backup marks them first. For a rebuild or restore, set kaiwudb_restore_backup to "
+        "a backup from before that time."
+    ]
 
 
 def has_current_full_backup(lease: Object | None, now: float) -> bool:

@@ -168,17 +168,26 @@ def _format_restore_names(names: t.Iterable[str]) -> str:
     return ",".join(f"{name}={name}_restored" for name in names)
 
 
+def _explain_why_no_node_is_replaced(check: ReplicaCheck, tables: t.Sequence[str]) -> str:
+    if any(finding.fault is Fault.DISPUTED for finding in check.findings):
+        return (
+            "Only that log tells whether the extra rows are wrong values. If possible, make it readable first, and do "
+            "not restart the node, because a new log hides an earlier crash. "
+        )
+    if len(check.nodes) > 1 and not set(tables) <= set(check.tables_without_sound_replica):
+        return "During a repair, other nodes with findings could copy their replicas over the sound ones. "
+    return ""
+
+
 def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, Remedy]:
     """Return a sentence and the remedy for tables that have no sound replica."""
     since = min(finding.since for finding in check.findings)
-    is_too_risky = len(check.nodes) > 1 and not set(tables) <= set(check.tables_without_sound_replica)
-    cause = "During a repair, other nodes with findings could copy their replicas over the sound ones. "
     outlasts_tables = any(finding.table == ALL_SERIES for finding in check.findings)
     acceptance = ". At the end, accept the values, as that page shows" if outlasts_tables else ""
     sentence = (
-        f"{cause if is_too_risky else ''}"
+        f"{_explain_why_no_node_is_replaced(check, tables)}"
         f"No sound replica is certain to remain of {join_first_few(tables, _MOST_NAMED)}. Unless the devices can "
-        "send their rows again (docs/en/damaged-replicas.md), restore a backup from before "
+        "send their rows again (docs/en/damaged-replicas.md), restore a complete backup from before "
         f"{format_utc(since)} under other names (kaiwudb_restore_backup chooses it), copy the newer rows that are "
         f"right, then drop the damaged tables and rename the restored ones{acceptance}:"
     )

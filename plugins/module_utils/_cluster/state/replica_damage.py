@@ -4,13 +4,14 @@
 
 from __future__ import annotations
 
+import itertools
 import typing as t
 from collections import defaultdict
 
 from ..._common.times import format_utc
-from ..._engine.findings import Fault, Finding, merge_findings
+from ..._engine.findings import ALL_SERIES, Fault, Finding, merge_findings
 from ..._engine.replica_counts import Comparison, Layout, SeriesRange
-from ..._engine.series_log import ALL_TABLES, RANGE_LEFT, NodeLog, Span, Transfer
+from ..._engine.series_log import ALL_TABLES, NodeLog, Span, Transfer
 from .observed import Observed
 
 _CLOCK_OFFSET = 1.0  # seconds; a node ends itself if its clock is off by half of that
@@ -29,10 +30,7 @@ def find_faults_in_log(node: int, log: NodeLog, layout: Layout, *, may_mix_devic
         )
     for event in log.risky_starts if may_mix_devices else ():
         evidence = f"it was killed just after {event.text}, and may have mixed up devices at {format_utc(event.at)}"
-        finding = Finding(node, Fault.RISKY_START, _name_table(layout, event.span), event.span, event.at, evidence)
-        # The ranges of a dropped table leave too, but its rows are not replayed.
-        may_be_of_dropped_table = event.text == RANGE_LEFT and event.span.table_id not in layout.tables
-        findings.append(finding if may_be_of_dropped_table else finding.for_all_tables())
+        findings.append(Finding(node, Fault.RISKY_START, ALL_SERIES, Span(ALL_TABLES), event.at, evidence))
     return findings
 
 
@@ -81,8 +79,13 @@ def _group_by_table(findings: t.Iterable[Finding]) -> defaultdict[int, list[Find
     return by_table
 
 
-def add_short_replicas(findings: t.Sequence[Finding], comparison: Comparison, now: float) -> list[Finding]:
-    """Return the findings with the short replicas, and without those that have all their rows again."""
+def add_short_replicas(
+    findings: t.Sequence[Finding], comparison: Comparison, unread_nodes: t.AbstractSet[int], now: float
+) -> list[Finding]:
+    """Return the findings with the short replicas, and without those that have all their rows again.
+
+    Wrong values can add rows. So if a node whose log is unread is the only one with more, no replica counts as sound.
+    """
     counted = {item.span: counts for item, counts in comparison.equal.items()}
 
     def has_caught_up(finding: Finding) -> bool:
@@ -90,12 +93,35 @@ def add_short_replicas(findings: t.Sequence[Finding], comparison: Comparison, no
         has_sound_peer = any(not is_affected(findings, node, finding.span) for node in nodes)
         return finding.fault is Fault.SHORT and finding.node in nodes and has_sound_peer
 
-    short = []
+    new = []
     for replica in comparison.short:
         item = replica.range
+        fullest, *as_full = item.nodes - {other.node for other in comparison.short if other.range == item}
+        is_explained = any(is_affected(findings, node, item.span) for node in item.nodes)
+        is_disputed = fullest in unread_nodes and not as_full and not is_explained
+        fault = Fault.DISPUTED if is_disputed else Fault.SHORT
         evidence = f"its replica of range {item.id} has {replica.rows:,} of {replica.expected_rows:,} rows"
-        short.append(Finding(replica.node, Fault.SHORT, item.table, item.span, now, evidence))
-    return merge_findings([finding for finding in findings if not has_caught_up(finding)], short)
+        new.append(Finding(replica.node, fault, item.table, item.span, now, evidence))
+        if is_disputed:
+            evidence = f"it alone has {replica.expected_rows:,} rows of range {item.id}, and its log cannot be read"
+            new.append(Finding(fullest, fault, item.table, item.span, now, evidence))
+    return merge_findings([finding for finding in findings if not has_caught_up(finding)], new)
+
+
+def omit_mismeasured(stored: t.Sequence[Finding], logged: t.Sequence[Finding], layout: Layout) -> list[Finding]:
+    """Return the stored findings without the short replicas whose only measure has turned out to be suspect.
+
+    That happens if a log was missing at the count, and is back. The next count judges these replicas again.
+    """
+    known = {finding.key for finding in stored}
+    late = [finding for finding in logged if finding.fault is Fault.RISKY_START and finding.key not in known]
+    short = {(finding.node, finding.span): finding for finding in stored if finding.fault is Fault.SHORT}
+    mismeasured = set()
+    for start, item in itertools.product(late, layout.ranges):
+        others = [short.get((node, item.span)) for node in item.nodes - {start.node}]
+        if start.node in item.nodes and all(other and other.since > start.since for other in others):
+            mismeasured.update(others)
+    return [finding for finding in stored if finding not in mismeasured]
 
 
 def is_affected(findings: t.Iterable[Finding], node: int, span: Span) -> bool:

@@ -41,12 +41,8 @@ def list_suspect_periods(
     return [*unnoticed, *suspect_periods.list_periods(entries, now, findings)]
 
 
-def list_repaired_tables(observed: Observed, moment: float) -> list[str]:
-    """Return the time series that were suspect at a Unix time in whole seconds, once all have been repaired."""
-    periods = suspect_periods.list_periods(_read_configmap(observed), observed.at.timestamp())
-    if not all(period.has_ended for period in periods):
-        return []
-    return sorted({period.table for period in periods if period.since <= moment + 1 <= period.until})
+def read_stored_periods(observed: Observed) -> list[SuspectPeriod]:
+    return suspect_periods.list_periods(_read_configmap(observed), observed.at.timestamp())
 
 
 def build_changed_entries(

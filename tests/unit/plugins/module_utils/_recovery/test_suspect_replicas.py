@@ -34,13 +34,14 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect
     list_periods,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import (
     check_logs,
     read_suspect_periods,
 )
 
 from tests.support.cluster.factories import row
-from tests.support.cluster.runs import KW
+from tests.support.cluster.runs import KW, run_once
 from tests.support.cluster.series_runs import read_status, repair, with_empty_replica
 from tests.support.cluster.series_world import SeriesWorld
 
@@ -165,6 +166,34 @@ def test_status_asks_for_a_backup_if_the_newest_is_from_before_the_repair(clock,
     assert "backup_suspect" not in list_kinds()
     repair(world, "kw-0")
     assert ("backup_suspect" in list_kinds()) == is_suspect
+
+
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize(
+    ("stage", "seconds_after_fault", "warns"),
+    [
+        ("unnoticed", -10, False),
+        ("unnoticed", 10, True),
+        ("found", -10, False),
+        ("found", 10, True),
+        ("repaired", 10, True),
+        ("repaired", 10**9, False),
+    ],
+)
+def test_removal_warns_if_only_the_cluster_knows_of_suspect_backups(clock, stage, seconds_after_fault, warns, check):
+    world = with_unnoticed_kill(clock)
+    fault = clock.time()
+    world.create(
+        NAMES.build_manifest("Lease", NAMES.backup, spec={"acquireTime": format_utc(fault + seconds_after_fault)})
+    )
+    clock.now += 100
+    if stage != "unnoticed":
+        read_status(world)
+    if stage == "repaired":
+        repair(world, "kw-0")
+    warnings = run_once(world, RemovalTask, {"deletion_protection": False}, check=check)["warnings"]
+    expected = f"the backups of kw since {format_utc(fault)} may have wrong values of all time series."
+    assert any(expected in warning for warning in warnings) == warns
 
 
 def test_period_ends_by_the_clock_of_the_database():

@@ -163,7 +163,7 @@ STEPS_AND_REQUESTS = {
     "decommission": ("decommission", (53, 6, 31, 0)),
     "pause": ("pause", (36, 4, 7, 0)),
     "settled": ("", (10, 0, 3, 0)),  # without a SQL session, each query is an exec
-    "remove": ("remove ×5", (64, 21, 6, 0)),
+    "remove": ("remove ×5", (65, 21, 6, 0)),
 }
 
 
