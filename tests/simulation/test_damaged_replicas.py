@@ -305,6 +305,14 @@ def test_extra_rows_of_a_node_without_log_stop_a_scale_in_and_no_node_is_to_be_r
         assert failure(repair, world, pod).reason == GATE
 
 
+def test_alert_about_extra_rows_warns_of_a_restart(clock):
+    problems = describe_cluster_problems(read_status(with_extra_rows_on_a_node_without_log(clock)))
+    assert (
+        "kw-0 has suspect replicas of plant.meters: it alone has 1,000 rows of range 1, "
+        "and its log must be made readable before any restart"
+    ) in problems
+
+
 @pytest.mark.parametrize(("replayed_tables", "blamed"), [([78], [1]), ([], [2, 3])])
 def test_log_that_can_be_read_again_decides_about_extra_rows(clock, replayed_tables, blamed):
     world = with_extra_rows_on_a_node_without_log(clock)

@@ -103,7 +103,10 @@ def add_short_replicas(
         evidence = f"its replica of range {item.id} has {replica.rows:,} of {replica.expected_rows:,} rows"
         new.append(Finding(replica.node, fault, item.table, item.span, now, evidence))
         if is_disputed:
-            evidence = f"it alone has {replica.expected_rows:,} rows of range {item.id}, and its log cannot be read"
+            evidence = (
+                f"it alone has {replica.expected_rows:,} rows of range {item.id}, "
+                "and its log must be made readable before any restart"
+            )
             new.append(Finding(fullest, fault, item.table, item.span, now, evidence))
     return merge_findings([finding for finding in findings if not has_caught_up(finding)], new)
 
