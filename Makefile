@@ -2,7 +2,7 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 #
 #   make test                       ruff, mypy, unit tests and simulations; needs only Python; ends with their counts
-#   make checks                     the rest that needs only Python: ansible-lint, sanity, packaging, the site, exhaustive tests
+#   make checks                     the rest that needs only Python: ansible-lint, sanity, packaging, the site, exhaustive tests, an older Python
 #   make e2e                        the tests that need a cluster or other programs, with the five Molecule scenarios
 #   make demo                       a cluster's whole life on the kind cluster
 #   make thorough PART=changed      the tests that concern your change, the nearest first; MINUTES=30 limits them, BASE=COMMIT chooses the diff
@@ -15,7 +15,7 @@
 #   make molecule SCENARIO=scale    one scenario; without SCENARIO all of them
 #   make bench                      times and costs as ratios of one run beside their targets; ROWS="settled fleet" chooses (tests/bench/README.md)
 #   make lab-up / lab-images        the kind cluster / the database's images in it
-#   make style | lint | exhaustive | workflows | typing | units | histories | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
+#   make style | lint | exhaustive | workflows | typing | units | older-units | histories | sanity | engine | conformance | faults-quick | modules | behaviour | behaviour-nodes | harness | backup
 #   make core-sanity CORE=2.16      all of ansible-test sanity on one ansible-core, from 2.16 to 2.22; core-units runs ansible-test units
 #   make docs                       the documentation as a site: open .lab/site/index.html
 #   make snapshot                   what users of the coming release may rely on, for the tests of all later ones (CONTRIBUTING.md, A release)
@@ -28,7 +28,7 @@
 
 PART ?= all
 run = python3 -m tests.lab.runner.run
-stages = style lint exhaustive workflows typing units histories sanity core-sanity core-units engine conformance modules behaviour behaviour-nodes harness backup
+stages = style lint exhaustive workflows typing units older-units histories sanity core-sanity core-units engine conformance modules behaviour behaviour-nodes harness backup
 
 .PHONY: test checks e2e bench demo crowd devices pair docs snapshot thorough parts faults faults-quick random-faults molecule lab-up lab-images install clean $(stages)
 .DEFAULT_GOAL := test

@@ -14,13 +14,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.13"] # tests/requirements.txt gives them ansible-core 2.19 and the newest
         command: [pytest -n auto --part=local, ruff check, ruff format --check, mypy, ansible-lint, nox]
     steps:
       - uses: actions/checkout@v4
         with: {path: ansible_collections/kaiwudb/kubernetes, fetch-depth: 0}
       - uses: actions/setup-python@v5
-        with: {python-version: "${{ matrix.python }}"}
+        with: {python-version: "3.15"}
       - run: pip install -r tests/requirements.txt
       - run: ${{ matrix.command }}
 
@@ -38,7 +37,7 @@ jobs:
         with:
           python-version: |
             3.12
-            3.13
+            3.15
       - run: make core-${{ matrix.tests }} CORE=${{ matrix.core }}
 
   archive: # what a publisher uploads to Ansible Galaxy
@@ -49,8 +48,8 @@ jobs:
       - uses: actions/checkout@v4
         with: {path: ansible_collections/kaiwudb/kubernetes}
       - uses: actions/setup-python@v5
-        with: {python-version: "3.13"}
-      - run: pip install galaxy-importer==0.4.44
+        with: {python-version: "3.15"}
+      - run: pip install galaxy-importer==0.4.45
       - name: Check that the tag is the version, and that the changelog has it
         run: |
           grep -Fx "version: $GITHUB_REF_NAME" galaxy.yml

@@ -3,7 +3,7 @@
 ---
 variables: {ANSIBLE_DISPLAY_SKIPPED_HOSTS: "false"}
 default:
-  image: python:3.12
+  image: python:3.15
   before_script:
     - apt-get update -q && apt-get install -qy jq
     - pip install -q -r requirements.txt

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-# The programs of examples/apps as images. DEBIAN has Python and a Java runtime; the build context is what `build` compiled.
+# The programs of examples/apps as images. DEBIAN has Python; the build context is what `build` compiled.
 ARG DEBIAN
 FROM ${DEBIAN} AS python
 LABEL kaiwudb.lab=1
@@ -10,8 +10,9 @@ CMD ["python3", "/app/app.py"]
 
 FROM ${DEBIAN} AS java
 LABEL kaiwudb.lab=1
+COPY runtime/ /runtime/
 COPY java/ /app/
-CMD ["java", "-cp", "/app/*", "Orders"]
+CMD ["/runtime/bin/java", "-cp", "/app/*", "Orders"]
 
 FROM scratch AS go
 LABEL kaiwudb.lab=1

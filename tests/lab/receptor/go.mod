@@ -1,6 +1,6 @@
 module receptor
 
-go 1.25.0
+go 1.27.0
 
 tool github.com/ansible/receptor/cmd/receptor-cl
 

@@ -103,7 +103,7 @@ PARTS = (
     faults("workers"),
     faults("api-server"),
     *(faults(name, *THREE_AT_ONCE) for name in ("scaling", "upgrading", "mistakes", "control")),
-    Part("modules", [partial(stages.modules, which="newer", markers="")]),
+    Part("modules", [partial(stages.modules, which="older", markers="")]),
     Part("local", [partial(stage, markers="thorough") for stage in (stages.units, stages.harness, stages.backup)]),
     marked("histories-api-server", "-s", seconds=3600),
     marked("histories-kind", "-rP"),

@@ -53,7 +53,7 @@ class Machine:
 
 def list_missing(machine: Machine, wanted: Sequence[str]) -> list[str]:
     """Return the missing programs, of those that are ``wanted`` and those that the cluster needs."""
-    names = ["python3-venv", "git", *wanted]
+    names = [programs.PYTHON, "git", *wanted]
     if machine.starts_engine:
         names += ["dockerd", "docker"]
     if not machine.adopts_cluster:

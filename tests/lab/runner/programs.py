@@ -8,7 +8,6 @@ import os
 import shutil
 import subprocess
 import sys
-import sysconfig
 from collections.abc import Collection, Iterable
 from enum import Enum
 from pathlib import Path
@@ -26,6 +25,7 @@ class Source(Enum):
 
 
 CONDA, UNPACKED, DEBIAN, GO = Source
+PYTHON = f"python{ws.PYTHON}"
 TELEGRAF_PLUGINS = "custom,outputs.exec,inputs.mqtt_consumer,parsers.json,serializers.json"
 # For each program, the arguments of micromamba, apt-get or `go install`. `?exact-name` is a package of newer Debians only.
 PACKAGES: dict[str, dict[Source, str]] = {
@@ -37,10 +37,11 @@ PACKAGES: dict[str, dict[Source, str]] = {
     "dockerd": {DEBIAN: "docker.io containerd runc iptables"},
     "faketime": {DEBIAN: "faketime"},
     "git": {DEBIAN: "git"},
-    "go": {CONDA: "go-nocgo=1.26"},
+    "go": {CONDA: "go-nocgo=1.27"},
     "helm": {CONDA: "kubernetes-helm=3.19", GO: "helm.sh/helm/v3/cmd/helm@v3.19.0"},
-    "java": {DEBIAN: "default-jre-headless"},
-    "javac": {DEBIAN: "default-jdk-headless"},
+    "java": {CONDA: "openjdk=25", DEBIAN: "default-jre-headless"},
+    "javac": {CONDA: "openjdk=25"},
+    "jlink": {CONDA: "openjdk=25"},
     "jq": {CONDA: "jq", DEBIAN: "jq"},
     "kind": {CONDA: "kubernetes-kind=0.31", GO: "sigs.k8s.io/kind@v0.31.0"},
     "local-path-provisioner": {GO: "github.com/rancher/local-path-provisioner@v0.0.37"},
@@ -54,7 +55,7 @@ PACKAGES: dict[str, dict[Source, str]] = {
     "prometheus-alertmanager": {DEBIAN: "prometheus-alertmanager"},
     "promtool": {UNPACKED: "prometheus ?exact-name(promtool)"},
     "psql": {DEBIAN: "postgresql-client"},
-    "python3-venv": {DEBIAN: "python3-venv"},
+    PYTHON: {CONDA: f"python={ws.PYTHON}"},
     "shellcheck": {CONDA: "shellcheck", DEBIAN: "shellcheck"},
     "strace": {DEBIAN: "strace"},
     "telegraf": {GO: f"-tags={TELEGRAF_PLUGINS} github.com/influxdata/telegraf/cmd/telegraf@v1.37.2"},
@@ -65,8 +66,8 @@ OLDEST_GO = "go1.21"  # from this release on, Go downloads the newer one that a 
 
 
 def is_installed(name: str) -> bool:
-    if name == "python3-venv":
-        return bool(ws.find_pythons())
+    if name == PYTHON:
+        return ws.PYTHON in ws.find_pythons()
     if GO in PACKAGES.get(name, {}):  # the tests depend on its release, so the machine's own does not count
         return (ws.BIN / name).exists()
     if name == "go" and shutil.which("go"):
@@ -87,14 +88,12 @@ def find_sources() -> frozenset[Source]:
 
 
 def choose_source(name: str, sources: Collection[Source]) -> Source | None:
-    if name == "python3-venv" and sysconfig.get_python_version() not in ws.PYTHONS:
-        return None  # the package would complete a Python that is too old
     return next((source for source in Source if source in sources and source in PACKAGES[name]), None)
 
 
 def explain_missing(name: str) -> str:
     """Return the message for a program that cannot be installed."""
-    if name == "python3-venv":
+    if name == PYTHON:
         return ws.NO_PYTHON
     if packages := PACKAGES[name].get(DEBIAN) or PACKAGES[name].get(UNPACKED):
         return f"{name} is missing. Install it (Debian's package: {packages.split()[0]})."

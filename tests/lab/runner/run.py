@@ -16,7 +16,7 @@ import time
 from collections import Counter
 from collections.abc import Sequence
 
-from tests.lab.runner import database, parts, preflight
+from tests.lab.runner import database, parts, preflight, programs
 from tests.lab.runner import workspace as ws
 from tests.lab.runner.changed import run_changed
 from tests.lab.runner.job import FAILED, OUTCOMES, SKIPPED, Job, format_counts, format_duration
@@ -28,7 +28,7 @@ LIMIT = 70 * 60  # seconds for `make test` or `make e2e`; stages that have not e
 # number. Stages that measure times on the cluster have it to themselves.
 Group = Sequence[tuple[int, list[str]]]
 TEST = ([(0, ["units"]), (0, ["style", "typing"])],)
-CHECKS = ([(0, ["exhaustive"]), (0, ["lint", "sanity"])],)
+CHECKS = ([(0, ["exhaustive", "older-units"]), (0, ["lint", "sanity"])],)
 E2E_PROGRAMS = (
     "actionlint",
     "faketime",
@@ -91,8 +91,8 @@ def print_report(jobs: Sequence[Job], seconds: float, may_use_cluster: bool) -> 
         print(f"{job.name:<28}{''.join(f'{job.count(each):>9}' for each in OUTCOMES)}   {format_duration(job.seconds)}")
     core = os.environ.get("CORE")
     print(f"\nran on {ws.python_with_core(core) if core else ws.first()}")
-    if any(job.name in ("units", "part-modules", "part-local") for job in jobs):
-        print(f"units and part-modules ran on {ws.python('newer') or 'the same: no newer Python was found'}")
+    if older := [job.name for job in jobs if job.name in ("older-units", "part-modules")]:
+        print(f"{' and '.join(older)} ran on {ws.python('older') or 'the same: no older Python was found'}")
     if may_use_cluster and (version := ws.kubernetes_version()):
         print(f"cluster: Kubernetes {version}")
     print(f"took {format_duration(seconds)}\n{format_counts(*jobs)}")
@@ -103,7 +103,7 @@ def main(names: list[str]) -> int:
     if names == ["parts"]:
         print(parts.format_list())
         return 0
-    if names[:1] == ["venv"]:  # for scripts: the directory of the environment `first` or `newer`
+    if names[:1] == ["venv"]:  # for scripts: the directory of the environment `first` or `older`
         print((ws.python(*names[1:]) or ws.first()).venv)
         return 0
     if names[:1] == ["thorough"]:
@@ -113,8 +113,7 @@ def main(names: list[str]) -> int:
         print(database.choose(), flush=True)
         names = [f"molecule-{name}" for name in names[1:] or SCENARIOS]
     if names in (["test"], ["checks"]):
-        if not ws.find_pythons():
-            raise ws.StageError(ws.NO_PYTHON)
+        programs.install([programs.PYTHON])
         groups = TEST if names == ["test"] else CHECKS
         stages = ", ".join(name for _nice, lane in groups[0] for name in lane)
         print(f"Running the stages {stages}. Their logs are in .lab/log.", flush=True)

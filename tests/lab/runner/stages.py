@@ -98,11 +98,11 @@ def snapshot(job: Job) -> None:
         job.check(f"{tool} of {version}", ws.first().bin / "python", "-m", f"tests.tools.{tool}", *arguments, env=env)
 
 
-def units(job: Job, markers: str = "not (exhaustive or thorough)") -> None:
-    """Run the unit tests and the simulations, on the newer Python if there is one."""
+def units(job: Job, markers: str = "not (exhaustive or thorough)", which: str = "first") -> None:
+    """Run the unit tests and the simulations."""
     options = ["--part=local", "-n", "auto", "--maxprocesses=8", "--dist=worksteal", "-m", markers]
     env = {"ANSIBLE_REMOTE_TMP": str(ws.LAB / "ansible" / "tmp")}
-    job.pytest(*options, python=ws.python("newer"), from_source=True, env=env, seconds=PART_SECONDS)
+    job.pytest(*options, python=ws.python(which), from_source=True, env=env, seconds=PART_SECONDS)
 
 
 def histories(job: Job) -> None:
@@ -116,7 +116,7 @@ def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
     python = ws.python_with_core(core) if core else ws.python(which)
     output = ws.sync_tree() / "tests" / "output"
     if python is None:
-        job.checks.append(Check("ansible-test", SKIPPED, "no second, newer Python was found"))
+        job.checks.append(Check("ansible-test", SKIPPED, "no older Python was found"))
         return
     shutil.rmtree(output, ignore_errors=True)
     options = ["--local", f"--python={python.python.rpartition('.')[0]}", "--color=no"]
@@ -129,7 +129,7 @@ def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
 # `make checks` leaves these out: they take as long as all other sanity tests, and ruff and mypy find much the same.
 SLOW_SANITY_TESTS = (
     partial(ansible_test, arguments="sanity --junit --test=import --test=pylint"),
-    partial(ansible_test, arguments="sanity --junit --test=compile --test=import", which="newer"),
+    partial(ansible_test, arguments="sanity --junit --test=compile --test=import", which="older"),
 )
 
 
@@ -218,6 +218,7 @@ STAGES: dict[str, Callable[[Job], None]] = {
     "install": lambda job: job.checks.append(Check(str(ws.install(ws.first(), job.log)), PASSED)),
     "lab": needs.create_cluster,
     "lab-images": needs.load_images,
+    "older-units": partial(units, which="older"),
     "core-sanity": partial(ansible_test, arguments="sanity --junit"),
     "core-units": partial(ansible_test, arguments="units"),
     "sanity": partial(ansible_test, arguments="sanity --junit --skip-test=import --skip-test=pylint"),

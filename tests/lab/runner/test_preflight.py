@@ -23,7 +23,7 @@ FRESH = Machine(
     adopts_cluster=False,
     has_registry=False,
     has_kubernetes=False,
-    installed=frozenset({"git", "python3-venv"}),
+    installed=frozenset({"git", programs.PYTHON}),
     sources=frozenset({CONDA, DEBIAN, GO}),
 )
 USER = {"is_root": False, "is_privileged": False, "sources": {CONDA, GO}}
@@ -41,7 +41,8 @@ USER = {"is_root": False, "is_privileged": False, "sources": {CONDA, GO}}
         ({"engine_forbidden_by": "DOCKER_HOST"}, ["unset DOCKER_HOST"]),
         ({"sources": {DEBIAN}}, ["kind is missing", "coredns is missing", "go is missing"]),
         (USER, ["group docker", "dockerd is missing", "docker is missing", "mmdebstrap is missing"]),
-        ({**USER, "adopts_cluster": True, "installed": set()}, ["Python 3.11", "git is missing"]),
+        ({**USER, "adopts_cluster": True, "installed": set()}, ["git is missing"]),
+        ({"adopts_cluster": True, "installed": {"git"}, "sources": {DEBIAN}}, ["Python 3.15"]),
         ({**USER, "docker_answers": True, "is_debian": False}, ["KAIWUDB_LAB_NODE_IMAGE", "mmdebstrap", "busybox"]),
     ],
 )

@@ -42,9 +42,10 @@ COLLECTION = TREE / "ansible_collections" / "kaiwudb" / "kubernetes"
 _TEST_OUTPUT = COLLECTION / "tests" / "output"
 _BYTECODE = "__pycache__"  # kept, so that the next run of the unit tests is faster
 
-PYTHONS = ("3.11", "3.12", "3.13", "3.14")
-NO_PYTHON = f"Python {PYTHONS[0]} to {PYTHONS[-1]} with its module venv is missing. Install it (Debian's package: python3-venv)."
-REQUIREMENTS = {"first": "tests/requirements.txt", "newer": "tests/requirements-newer.txt"}
+PYTHON = "3.15"  # for the tests and their tools
+PYTHONS = ("3.11", "3.12", "3.13", "3.14", PYTHON)  # the others test older releases of ansible-core
+NO_PYTHON = f"Python {PYTHON} with its module venv is missing. Install it, or micromamba."
+REQUIREMENTS = {"first": "tests/requirements.txt", "older": "tests/requirements-older.txt"}
 # Each supported ansible-core, with the Pythons on which it and the tests run.
 CORES = {
     "2.16": ("3.11", "3.12"),
@@ -53,7 +54,7 @@ CORES = {
     "2.19": ("3.11", "3.12", "3.13"),
     "2.20": ("3.12", "3.13", "3.14"),
     "2.21": ("3.12", "3.13", "3.14"),
-    "2.22": ("3.13", "3.14"),
+    "2.22": ("3.13", "3.14", "3.15"),
 }
 TIMED_OUT = 124  # exit code, as that of timeout(1)
 GRACE = 60  # seconds that a command gets to clean up after its time
@@ -128,11 +129,12 @@ def _make_venv(venv: Path, interpreter: str, requirements: str, *packages: str) 
 
 @functools.cache
 def python(which: str = "first") -> Python | None:
-    """Return the environment ``first`` or ``newer``, and create it if it is missing; None if there is no newer Python."""
+    """Return the environment ``first`` or ``older``, and create it if it is missing; None if there is no older Python."""
     interpreters = find_pythons()
-    if not interpreters:
+    if PYTHON not in interpreters:
         raise StageError(NO_PYTHON)
-    version = dict(zip(REQUIREMENTS, interpreters, strict=False)).get(which)
+    older = (version for version in interpreters if version in CORES["2.19"])
+    version = PYTHON if which == "first" else next(older, None)
     if version is None:
         return None
     venv = LAB / f"venv-{version}"
