@@ -44,6 +44,8 @@ def call():
             pytest.raises(SystemExit),
         ):
             main()
-        return dict(json.loads(printed.getvalue()))
+        result = json.loads(printed.getvalue())
+        result.pop("_ansible_new_secrets", None)  # as Ansible does with the output of a process
+        return result
 
     return run

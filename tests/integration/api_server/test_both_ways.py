@@ -84,6 +84,7 @@ def normalize(value):
     """Replace everything that differs between any two runs, such as times."""
     if isinstance(value, dict):
         own = ("ansible_facts", "seconds", "ansible_job_id", "results_file", "started", "finished")
+        own += ("ansible_parsed",)  # Ansible's note that it has read the output of a process
         return {key: normalize(item) for key, item in value.items() if key not in own}
     if isinstance(value, list):
         return [normalize(item) for item in value]

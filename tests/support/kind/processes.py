@@ -165,5 +165,7 @@ def parse_task_result(output: str) -> Object:
     """Return the task's result from the output of ansible, which has the form HOST | STATE => JSON."""
     found = re.search(r"^localhost \| (SUCCESS|CHANGED|FAILED!|UNREACHABLE!) => (?=\{)", output, re.MULTILINE)
     assert found, f"no result in what ansible printed:\n{output[-3000:]}"
-    data: Object = json.JSONDecoder().raw_decode(output[found.end() :])[0]
+    # Earlier releases take all values of `env` for secrets, so ansible-core 2.22 masks the word true.
+    text = output[found.end() :].replace('": $REDACTED$', '": true')
+    data: Object = json.JSONDecoder().raw_decode(text)[0]
     return {**data, "failed": found[1] in ("FAILED!", "UNREACHABLE!")}
