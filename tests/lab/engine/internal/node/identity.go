@@ -163,7 +163,7 @@ func (n *Node) tryJoin(asking context.Context) error {
 		ctx, cancel := context.WithTimeout(asking, 10*time.Second)
 		var reply JoinReply
 		err := n.rpc.call(ctx, addr, "Join",
-			JoinArgs{n.cfg.Advertise, n.cfg.StartMode, n.cfg.ServerVersion, n.startedAt.Format(time.RFC3339Nano)}, &reply)
+			JoinArgs{n.cfg.Advertise, n.cfg.StartMode, n.cfg.ServerVersion, nonceOf(n.startedAt)}, &reply)
 		cancel()
 		if err != nil || reply.ClusterID == "" {
 			continue

@@ -215,6 +215,8 @@ func (s *Service) Poke(clusterID string, _ *struct{}) error {
 // JoinArgs introduces a new node. Nonce is the same while it asks, and another's or a later start's is another.
 type JoinArgs struct{ Address, StartMode, ServerVersion, Nonce string }
 
+func nonceOf(start time.Time) string { return start.UTC().Format(time.RFC3339Nano) }
+
 // JoinReply gives it its identity; an empty ClusterID means that this node waits for init as well.
 type JoinReply struct {
 	ClusterID string
@@ -237,7 +239,7 @@ func (s *Service) Join(a *JoinArgs, r *JoinReply) error {
 	}
 	ctx, cancel := context.WithTimeout(n.ctx, 8*time.Second)
 	defer cancel()
-	id, err := n.identityOf(ctx, a.Address+" "+a.Nonce)
+	id, err := n.identityOf(ctx, a)
 	if err != nil {
 		return err
 	}
@@ -254,8 +256,14 @@ func (s *Service) Join(a *JoinArgs, r *JoinReply) error {
 
 // identityOf is the id of whoever asks under this name: a new one the first time. One that did not hear the answer asks
 // again, perhaps another node, and must not become two: so the cluster remembers it, not the node that was asked.
-func (n *Node) identityOf(ctx context.Context, asked string) (id int, err error) {
-	err = n.update(ctx, n.meta, "join/"+asked, func(old []byte) ([]byte, bool, error) {
+// A question can also arrive after `init` has made its sender the first node.
+func (n *Node) identityOf(ctx context.Context, a *JoinArgs) (id int, err error) {
+	for _, member := range n.gossip.all() {
+		if member.Address == a.Address && nonceOf(member.StartedAt) == a.Nonce {
+			return member.ID, nil
+		}
+	}
+	err = n.update(ctx, n.meta, "join/"+a.Address+" "+a.Nonce, func(old []byte) ([]byte, bool, error) {
 		var err error
 		if old != nil {
 			id, err = strconv.Atoi(string(old))
