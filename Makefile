@@ -68,7 +68,7 @@ faults-quick:
 	@$(run) faults
 
 random-faults:
-	@"$$($(run) venv newer)/bin/python" -m tests.tools.random_faults $(if $(SEED),--seed $(SEED))
+	@"$$($(run) venv)/bin/python" -m tests.tools.random_faults $(if $(SEED),--seed $(SEED))
 
 lab-up:
 	@tests/lab/kind/up

@@ -5,7 +5,7 @@
     random_faults.py [--seed N] [--count 60]
 
 Only lines of plugins/ that a unit test reaches get a fault. A test that hangs has noticed it. The tests run without
-network and can write only to /tmp, because faulty code can do anything. Needs Linux and Python 3.12.
+network and can write only to /tmp, because faulty code can do anything. Needs Linux.
 """
 
 from __future__ import annotations
