@@ -73,7 +73,7 @@ def _copy_python(root: Path) -> None:
     for tool in output_of(busybox, "--list").split():
         if tool != "busybox":
             (root / "bin" / tool).symlink_to("busybox")
-    library = Path(sysconfig.get_path("stdlib"))
+    library = Path(sysconfig.get_path("stdlib")).resolve()  # the program looks for it beside its real path
     unused = shutil.ignore_patterns("test", "__pycache__", "*-packages")
     shutil.copytree(library, root / library.relative_to("/"), ignore=unused)
     shutil.copytree("/usr/lib/locale", root / "usr" / "lib" / "locale")
