@@ -128,8 +128,9 @@ def ansible_test(job: Job, arguments: str, which: str = "first") -> None:
 
 # `make checks` leaves these out: they take as long as all other sanity tests, and ruff and mypy find much the same.
 SLOW_SANITY_TESTS = (
-    partial(ansible_test, arguments="sanity --junit --test=import --test=pylint"),
-    partial(ansible_test, arguments="sanity --junit --test=compile --test=import", which="older"),
+    partial(ansible_test, arguments="sanity --junit --test=import"),
+    # On Python 3.15, ansible-test's pylint needs a library from GitHub, which a package index does not have.
+    partial(ansible_test, arguments="sanity --junit --test=compile --test=import --test=pylint", which="older"),
 )
 
 
