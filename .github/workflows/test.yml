@@ -85,6 +85,8 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: {path: ansible_collections/kaiwudb/kubernetes, fetch-depth: 0} # tests run earlier releases
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.15"}
       - uses: actions/setup-go@v5
         with: {go-version: stable, cache: false}
       - uses: mamba-org/setup-micromamba@v2

@@ -44,7 +44,7 @@ _BYTECODE = "__pycache__"  # kept, so that the next run of the unit tests is fas
 
 PYTHON = "3.15"  # for the tests and their tools
 PYTHONS = ("3.11", "3.12", "3.13", "3.14", PYTHON)  # the others test older releases of ansible-core
-NO_PYTHON = f"Python {PYTHON} with its module venv is missing. Install it, or micromamba."
+NO_PYTHON = f"Python {PYTHON} with its module venv is missing. Install it, or let `make test` get it with micromamba."
 REQUIREMENTS = {"first": "tests/requirements.txt", "older": "tests/requirements-older.txt"}
 # Each supported ansible-core, with the Pythons on which it and the tests run.
 CORES = {
