@@ -83,8 +83,7 @@ def results_by_way(play, plain_api, workers, tmp_path_factory):
 def normalize(value):
     """Replace everything that differs between any two runs, such as times."""
     if isinstance(value, dict):
-        own = ("ansible_facts", "seconds", "ansible_job_id", "results_file", "started", "finished")
-        own += ("ansible_parsed",)  # Ansible's note that it has read the output of a process
+        own = ("ansible_facts", "ansible_parsed", "seconds", "ansible_job_id", "results_file", "started", "finished")
         return {key: normalize(item) for key, item in value.items() if key not in own}
     if isinstance(value, list):
         return [normalize(item) for item in value]
