@@ -287,54 +287,6 @@ def test_accepted_values_do_not_hide_a_later_fault_of_the_same_node(clock):
     assert read_status(world)["replica_check"]["answer"] == "suspect"
 
 
-def with_extra_rows_on_a_node_without_log(clock):
-    world = SeriesWorld(clock, replicas=4)
-    world.ranges[1] = {1, 2, 3}
-    world.empty |= {(1, 2), (1, 3)}
-    world.series_logs[1].run_script = lambda _script: ""
-    return world
-
-
-def test_extra_rows_of_a_node_without_log_stop_a_scale_in_and_no_node_is_to_be_replaced(clock):
-    world = with_extra_rows_on_a_node_without_log(clock)
-    with refused(GATE, r"kw-0 \(node 1\) is suspect for plant.meters: it alone has 1,000 rows.*make it readable first"):
-        run_once(world, options=SCALE_IN)
-    check = read_status(world)["replica_check"]
-    assert (check["answer"], check["replace"], check["restore"]) == ("suspect", None, ["plant.meters"])
-    for pod in ("kw-0", "kw-1", "kw-2"):
-        assert failure(repair, world, pod).reason == GATE
-
-
-def test_alert_about_extra_rows_warns_of_a_restart(clock):
-    problems = describe_cluster_problems(read_status(with_extra_rows_on_a_node_without_log(clock)))
-    assert (
-        "kw-0 has suspect replicas of plant.meters: it alone has 1,000 rows of range 1, "
-        "and its log must be made readable before any restart"
-    ) in problems
-
-
-@pytest.mark.parametrize(("replayed_tables", "blamed"), [([78], [1]), ([], [2, 3])])
-def test_log_that_can_be_read_again_decides_about_extra_rows(clock, replayed_tables, blamed):
-    world = with_extra_rows_on_a_node_without_log(clock)
-    read_status(world)
-    del world.series_logs[1].run_script
-    world.series_logs[1].starts(tables_with_deleted_devices=replayed_tables)
-    assert [node["id"] for node in read_status(world)["replica_check"]["nodes"]] == blamed
-
-
-@pytest.mark.parametrize(("seconds_before_count", "blamed"), [(100, [1]), (-100, [2, 3, 1])])
-def test_old_log_that_is_put_back_clears_the_nodes_with_fewer_rows(clock, seconds_before_count, blamed):
-    world = with_extra_rows_on_a_node_without_log(clock)
-    del world.series_logs[1].run_script
-    crash = clock.time() - seconds_before_count
-    assert [node["id"] for node in read_status(world)["replica_check"]["nodes"]] == [2, 3]
-    clock.now += 200
-    world.series_logs[1].now = lambda: crash
-    world.series_logs[1].starts(tables_with_deleted_devices=[78])
-    for _status in range(2):
-        assert [node["id"] for node in read_status(world)["replica_check"]["nodes"]] == blamed
-
-
 def test_empty_replica_is_repaired_although_no_log_can_be_read(clock):
     world = with_empty_replica(clock)
     for log in world.series_logs.values():

@@ -12,7 +12,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.remedy 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 
 from tests.support.cluster.runs import failure, killed, refused, run_once
-from tests.support.cluster.series_runs import GATE, PROOF, START, follow_repair, read_status, repair, with_empty_replica
+from tests.support.cluster.series_runs import (
+    GATE,
+    PROOF,
+    START,
+    accept_values,
+    follow_repair,
+    read_status,
+    repair,
+    with_empty_replica,
+)
 from tests.support.cluster.series_world import REBALANCING, SeriesWorld
 
 
@@ -168,11 +177,14 @@ def test_run_continues_if_a_drained_pod_is_deleted_meanwhile(clock):
     assert not world.drained
 
 
-def test_repair_is_refused_if_its_new_node_could_displace_the_last_sound_replica_of_another_range(clock):
-    world = SeriesWorld(clock, replicas=5, workers=5, rebalances=True)
+@pytest.mark.parametrize(("release", "advice"), [("3.2.1", "kw-3 comes first"), ("3.2.2", "Replace no node before")])
+def test_repair_is_refused_if_its_new_node_could_displace_the_last_sound_replica_of_another_range(
+    clock, release, advice
+):
+    world = SeriesWorld(clock, replicas=5, workers=5, rebalances=True, release=release)
     world.empty |= {(1, 1), (3, 4), (3, 5)}
     assert world.ranges[3] == {3, 4, 5}
-    with refused(GATE, "kw-3 comes first"):
+    with refused(GATE, advice):
         repair(world, "kw-0")
     with suppress(TaskError):
         repair(world, "kw-0", waive=[GATE])
@@ -199,6 +211,7 @@ def with_random_empty_replicas(clock, seed, **arguments):
     for number, holders in world.ranges.items():
         if world.empty >= {(number, node) for node in holders}:  # their counts would be equal
             world.empty.remove((number, min(holders)))
+    accept_values(world)  # or two empty replicas of a range would need this decision later
     return world
 
 

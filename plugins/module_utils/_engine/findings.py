@@ -33,7 +33,7 @@ class Fault(StrEnum):
     FAILED_WRITE = "failed_write"  # the node could not write a range that it received
     RISKY_START = "risky_start"  # the node replayed rows of devices that were gone
     BAD_COPY = "bad_copy"  # it came from a suspect replica, or to a node after a failed write
-    DISPUTED = "disputed"  # the counts differ, and only an unread log tells which are right; this is never stored
+    DISPUTED = "disputed"  # one node alone has more rows, which may be wrong ones; this is never stored
 
 
 @dataclass(frozen=True)

@@ -4,6 +4,7 @@
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_replace import ReplaceTask
 
@@ -28,7 +29,18 @@ def follow_repair(world, message):
     return repair(world, options["node"])
 
 
+def accept_values(world, seconds_ago=0):
+    moment = format_utc(world.clock.time() - seconds_ago)
+    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = moment
+
+
 def with_empty_replica(clock, node=2, **arguments):
     world = SeriesWorld(clock, **arguments)
     world.empty.add((1, node))
+    return world
+
+
+def with_unnoticed_kill(clock):
+    world = SeriesWorld(clock)
+    world.series_logs[1].starts(tables_with_deleted_devices=[78])
     return world

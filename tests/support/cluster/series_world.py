@@ -6,6 +6,7 @@ import re
 from collections import defaultdict
 
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import ordinal_in_name
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import ExecResult
 
 from tests.support.cluster.living_world import LivingWorld
@@ -37,6 +38,8 @@ class SeriesWorld(LivingWorld):
         self.rebalances = False
         self.drained_processes = {}  # node -> the uid of its pod
         self.series_logs = defaultdict(lambda: SeriesLog(clock.time).starts(release))
+        created = clock.time() - 3600
+        self.started_at = defaultdict(lambda: created)  # by node
         self.uncovered = set()  # nodes that a range has left since their last checkpoint
         self.checkpoint_due = clock.now + 60
         self.free_bytes = defaultdict(lambda: 90)
@@ -53,6 +56,7 @@ class SeriesWorld(LivingWorld):
     def kill(self, node):
         """Kill a node, which starts again at once."""
         self.clock.now += 2
+        self.started_at[node] = self.clock.time()
         self.series_logs[node].starts(self.release)
         if node in self.uncovered and self.release != "3.2.1":
             self.wrong |= {(number, node) for number, nodes in self.ranges.items() if node in nodes}
@@ -119,12 +123,17 @@ class SeriesWorld(LivingWorld):
             self.zone = 1
         return super()._cannot_serve(pod, directory)
 
+    def _answer_node_status(self):
+        head, *lines = super()._answer_node_status().splitlines()
+        starts = (format_utc(self.started_at[node]) for node in self.engine)
+        return "".join(f"{line},{start}\n" for line, start in zip([head, *lines], ["started_at", *starts], strict=True))
+
     def _build_version(self, _ordinal):
         return f"V{self.release}"
 
     def apply(self, obj, *, dry_run=False):
         """Apply an object. A ConfigMap keeps the entries that another manager has patched in."""
-        if obj["kind"] == "ConfigMap":
+        if obj["kind"] == "ConfigMap" and "data" in obj:
             stored = self.objects.get(("ConfigMap", obj["metadata"]["name"]), {}).get("data", {})
             obj = {**obj, "data": {**{key: stored[key] for key in stored if key.startswith("findings")}, **obj["data"]}}
         return super().apply(obj, dry_run=dry_run)

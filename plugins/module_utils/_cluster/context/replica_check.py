@@ -5,7 +5,7 @@
 1. Read where the ranges are, and what earlier checks have found.
 2. Read each node's log for failed writes and risky starts. If there are findings, follow the copies made since.
 3. Count the replicas for as long as the time allows: first those with findings, then the newest, then any.
-4. Store the findings in the journal's ConfigMap.
+4. Store the findings in the journal's ConfigMap, and for scheduled backups which starts of nodes have been checked.
 
 It reads only, as far as the database is concerned, and applications do not notice it.
 """
@@ -75,17 +75,19 @@ def check_replicas(
     logged = _find_faults_in_logs(observed, logs, layout)
     # Accepted findings go before the merge, in which they would hide newer ones.
     unaccepted = replica_findings.omit_accepted_findings(observed, logged)
-    stored = replica_damage.omit_mismeasured(stored, unaccepted, layout)
     findings = _add_bad_copies(ctx, merge_findings(stored, unaccepted), logs, layout, files)
     comparison = _count(ctx, layout, findings, logs, seconds)
-    findings = replica_damage.add_short_replicas(findings, comparison, layout.live_nodes - logs.keys(), time.time())
+    untrusted = replica_findings.list_nodes_that_may_have_extra_rows(observed)
+    findings = replica_damage.add_short_replicas(
+        findings, comparison, time.time(), live_nodes=layout.live_nodes, untrusted_nodes=untrusted
+    )
     accepted = sorted(set(logged) - set(unaccepted), key=lambda finding: (finding.since, finding.node))
     of_dropped_tables = [finding for finding in findings if not replica_damage.has_table(layout, finding)]
     findings = join_numerous_findings(replica_damage.select_findings_in_force(findings, observed, layout))
     check = _build_check(observed, layout, findings, comparison, logs)
     check = replace(check, ended_findings=(*accepted, *of_dropped_tables))
     if stores_findings:
-        _store_findings(ctx, check)
+        _store_findings(ctx, check, notes_starts=bool(ctx.spec.backup_schedule) and not is_repeated)
     return check
 
 
@@ -224,12 +226,14 @@ def _count(
         return Comparison(error=error.text)
 
 
-def _store_findings(ctx: Context, check: ReplicaCheck) -> None:
+def _store_findings(ctx: Context, check: ReplicaCheck, *, notes_starts: bool) -> None:
     """Store the findings if they have changed. An account that may only read goes without."""
     names = ctx.names
     configmaps = ctx.observed.objects["ConfigMap"]
-    lasting = [finding for finding in check.findings if finding.fault is not Fault.DISPUTED]
+    lasting = replica_damage.omit_disputed(check.findings)
     entries = replica_findings.build_changed_entries(ctx.observed, lasting, check.ended_findings)
+    if notes_starts:
+        entries.update(replica_findings.build_entry_of_checked_starts(ctx.observed, check.logged_nodes))
     if not entries or ctx.call.check or names.journal not in configmaps:
         return
     with suppress(KubeError):
@@ -247,15 +251,18 @@ def _build_check(
     check = ReplicaCheck(coverage, gaps=gaps, logged_nodes=tuple(logs))
     if not findings:
         return check
-    sound_nodes = replica_damage.find_sound_nodes(findings, observed, layout)
+    # A user who replaces a disputed node has decided that the others are right, so none of them is drained.
+    sound_nodes = replica_damage.find_sound_nodes(replica_damage.omit_disputed(findings), observed, layout)
     draining = {node.id for node in observed.live_nodes() if node.is_draining}
     drained = {
         node.id: replica_damage.choose_nodes_to_drain(sound_nodes, node.id, draining) for node in observed.nodes or ()
     }
-    risks = {
-        node: NodeRisk(tuple(replica_damage.list_tables_that_need_node(sound_nodes, node, others)), tuple(others))
-        for node, others in drained.items()
-    }
+    # Any new node can attract a copy that takes the place of the only right replica of a disputed range.
+    disputed = {finding.table for finding in findings if finding.fault is Fault.DISPUTED}
+    risks = {}
+    for node, others in drained.items():
+        needed_for = disputed.union(replica_damage.list_tables_that_need_node(sound_nodes, node, others))
+        risks[node] = NodeRisk(tuple(sorted(needed_for)), tuple(others))
     tables = sorted({item.table for item, nodes in sound_nodes.items() if not nodes})
     return replace(check, findings=tuple(findings), risks=risks, tables_without_sound_replica=tuple(tables))
 

@@ -31,9 +31,12 @@ def check_sound_replica_remains(check: ReplicaCheck, observed: Observed, node_id
     tables = sorted({table for node in node_ids for table in check.risk_of(node).needed_for})
     if not tables:
         return Gate(NAME, limit, limit, True)
-    sentence, repair = replica_check.describe_way_through_backup(check, tables)
-    if pod := replica_check.find_pod_to_repair(check, observed):
+    pod = replica_check.find_pod_to_repair(check, observed)
+    if pod or check.is_disputed:
         sentence, repair = replica_check.describe_repair(check, observed)
+    else:
+        sentence, repair = replica_check.describe_way_through_backup(check, tables)
+    if pod:
         sentence = (
             f"A sound replica of {', '.join(tables[:3])} would be lost with this node, so {pod} comes first. {sentence}"
         )

@@ -75,6 +75,11 @@ class ReplicaCheck:
         """The nodes with findings. The one with the oldest comes first, because its damage may have spread."""
         return list(dict.fromkeys(finding.node for finding in self.findings))
 
+    @property
+    def is_disputed(self) -> bool:
+        """Whether only the user can decide which replicas of a range are right."""
+        return any(finding.fault is Fault.DISPUTED for finding in self.findings)
+
     def risk_of(self, node: int) -> NodeRisk:
         return self.risks.get(node, NodeRisk())
 
@@ -151,7 +156,7 @@ def find_pod_to_repair(check: ReplicaCheck, observed: Observed) -> str:
 
 def list_tables_to_restore(check: ReplicaCheck, observed: Observed) -> list[str]:
     """Return the tables that no replacement of a node can repair."""
-    if find_pod_to_repair(check, observed):
+    if check.is_disputed or find_pod_to_repair(check, observed):
         return list(check.tables_without_sound_replica)
     return sorted({table for node in check.nodes for table in check.risk_of(node).needed_for})
 
@@ -169,11 +174,6 @@ def _format_restore_names(names: t.Iterable[str]) -> str:
 
 
 def _explain_why_no_node_is_replaced(check: ReplicaCheck, tables: t.Sequence[str]) -> str:
-    if any(finding.fault is Fault.DISPUTED for finding in check.findings):
-        return (
-            "Only that log tells whether the extra rows are wrong values. If possible, make it readable first, and do "
-            "not restart the node, because a new log hides an earlier crash. "
-        )
     if len(check.nodes) > 1 and not set(tables) <= set(check.tables_without_sound_replica):
         return "During a repair, other nodes with findings could copy their replicas over the sound ones. "
     return ""
@@ -199,6 +199,13 @@ def describe_repair(check: ReplicaCheck, observed: Observed) -> tuple[str, Remed
     if pod := find_pod_to_repair(check, observed):
         sentence = f"To repair this, stop {pod}, keep its store aside, and copy its data from the other nodes:"
         return sentence, Remedy("replace_node", {"node": pod})
+    if check.is_disputed:
+        # No command that replaces a node, because the wrong choice would give up the only right replica.
+        sentence = (
+            "Either a crash has added wrong rows to one replica, or the others have lost rows. Replace no node before "
+            "you have decided that (docs/en/damaged-replicas.md, One node has more rows). Then check again:"
+        )
+        return sentence, Remedy("status", first="Decide which replicas are right.", is_decision=True)
     return describe_way_through_backup(check, list_tables_to_restore(check, observed))
 
 

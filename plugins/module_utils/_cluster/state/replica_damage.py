@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import itertools
 import typing as t
 from collections import defaultdict
 
@@ -80,11 +79,17 @@ def _group_by_table(findings: t.Iterable[Finding]) -> defaultdict[int, list[Find
 
 
 def add_short_replicas(
-    findings: t.Sequence[Finding], comparison: Comparison, unread_nodes: t.AbstractSet[int], now: float
+    findings: t.Sequence[Finding],
+    comparison: Comparison,
+    now: float,
+    *,
+    live_nodes: t.AbstractSet[int],
+    untrusted_nodes: t.AbstractSet[int],
 ) -> list[Finding]:
     """Return the findings with the short replicas, and without those that have all their rows again.
 
-    Wrong values can add rows. So if a node whose log is unread is the only one with more, no replica counts as sound.
+    Wrong values can add rows, and the log that would show this can be lost. So if one of `untrusted_nodes` is the only
+    one with more rows, and no finding explains that, no replica of the range counts as sound.
     """
     counted = {item.span: counts for item, counts in comparison.equal.items()}
 
@@ -96,35 +101,24 @@ def add_short_replicas(
     new = []
     for replica in comparison.short:
         item = replica.range
-        fullest, *as_full = item.nodes - {other.node for other in comparison.short if other.range == item}
+        short_nodes = {other.node for other in comparison.short if other.range == item}
+        fullest, *as_full = (item.nodes & live_nodes) - short_nodes
         is_explained = any(is_affected(findings, node, item.span) for node in item.nodes)
-        is_disputed = fullest in unread_nodes and not as_full and not is_explained
+        is_disputed = fullest in untrusted_nodes and not as_full and not is_explained
         fault = Fault.DISPUTED if is_disputed else Fault.SHORT
         evidence = f"its replica of range {item.id} has {replica.rows:,} of {replica.expected_rows:,} rows"
         new.append(Finding(replica.node, fault, item.table, item.span, now, evidence))
         if is_disputed:
             evidence = (
                 f"it alone has {replica.expected_rows:,} rows of range {item.id}, "
-                "and its log must be made readable before any restart"
+                "and no log tells whether they are right (docs/en/damaged-replicas.md)"
             )
             new.append(Finding(fullest, fault, item.table, item.span, now, evidence))
     return merge_findings([finding for finding in findings if not has_caught_up(finding)], new)
 
 
-def omit_mismeasured(stored: t.Sequence[Finding], logged: t.Sequence[Finding], layout: Layout) -> list[Finding]:
-    """Return the stored findings without the short replicas whose only measure has turned out to be suspect.
-
-    That happens if a log was missing at the count, and is back. The next count judges these replicas again.
-    """
-    known = {finding.key for finding in stored}
-    late = [finding for finding in logged if finding.fault is Fault.RISKY_START and finding.key not in known]
-    short = {(finding.node, finding.span): finding for finding in stored if finding.fault is Fault.SHORT}
-    mismeasured = set()
-    for start, item in itertools.product(late, layout.ranges):
-        others = [short.get((node, item.span)) for node in item.nodes - {start.node}]
-        if start.node in item.nodes and all(other and other.since > start.since for other in others):
-            mismeasured.update(others)
-    return [finding for finding in stored if finding not in mismeasured]
+def omit_disputed(findings: t.Iterable[Finding]) -> list[Finding]:
+    return [finding for finding in findings if finding.fault is not Fault.DISPUTED]
 
 
 def is_affected(findings: t.Iterable[Finding], node: int, span: Span) -> bool:

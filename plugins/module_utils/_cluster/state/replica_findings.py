@@ -6,9 +6,19 @@ from __future__ import annotations
 
 import typing as t
 
+from ..._common.times import to_unix_time
 from ..._common.wording import join_first_few
-from ..._engine import suspect_periods
-from ..._engine.findings import KEY_PREFIX, Finding, format_entry, omit_accepted, parse_findings
+from ..._engine import checked_starts, suspect_periods
+from ..._engine.findings import (
+    KEY_PREFIX,
+    Finding,
+    format_entry,
+    omit_accepted,
+    parse_findings,
+    read_time_of_acceptance,
+)
+from ..._engine.release_pairs import parse_build
+from ..._engine.series_log import may_mix_devices
 from ..._engine.suspect_periods import SuspectPeriod
 from .observed import Observed
 
@@ -24,6 +34,16 @@ def read_stored_findings(observed: Observed) -> list[Finding]:
 
 def omit_accepted_findings(observed: Observed, findings: t.Iterable[Finding]) -> list[Finding]:
     return omit_accepted(findings, _read_configmap(observed), observed.at.timestamp())
+
+
+def list_nodes_that_may_have_extra_rows(observed: Observed) -> set[int]:
+    """Return the nodes whose release can mix up devices at a start, unless a user has accepted their values since."""
+    accepted = read_time_of_acceptance(_read_configmap(observed), observed.at.timestamp())
+    return {
+        node.id
+        for node in observed.nodes or ()
+        if may_mix_devices(parse_build(node.build)) and accepted <= (to_unix_time(node.started_at) or 0.0)
+    }
 
 
 def has_stored_findings(observed: Observed, node_id: int) -> bool:
@@ -56,6 +76,18 @@ def build_changed_entries(
     for node in {finding.node for finding in findings}:
         entries[f"{KEY_PREFIX}{node}"] = format_entry([finding for finding in findings if finding.node == node])
     return {key: text for key, text in entries.items() if text != stored.get(key)}
+
+
+def read_time_of_checked_starts(observed: Observed) -> float:
+    return checked_starts.read_checked_time(_read_configmap(observed))
+
+
+def build_entry_of_checked_starts(observed: Observed, logged_nodes: t.Collection[int]) -> dict[str, str]:
+    """Return the entry that notes the nodes' starts as checked; {} if it is current, or if a log was not read."""
+    if any(node.id not in logged_nodes for node in observed.member_nodes()):
+        return {}
+    starts = checked_starts.select_risky_starts((node.build, node.started_at) for node in observed.nodes or ())
+    return checked_starts.build_changed_entry(_read_configmap(observed), starts)
 
 
 def find_pod_of_node(observed: Observed, node_id: int) -> str:
