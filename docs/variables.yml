@@ -43,7 +43,7 @@ playbooks:
     refuses: [as_of, backup_as_of]
   recover_table: {reads: [CLUSTER, table, as_of, new_name, backup_parallel]}
   remove:
-    reads: [CLUSTER, WAITS, confirm, deletion_protection, image, volumes]
+    reads: [CLUSTER, WAITS, SCHEDULE, s3_*, confirm, deletion_protection, image, volumes]
     refuses: [ONE_NODE, table, database, state]
     state: absent
   replace_node:

@@ -151,7 +151,8 @@ unreadable:
   type: dict
   version_added: 1.1.0
 newest:
-  description: The newest complete backup. V(null) if there is none.
+  description: >-
+    The newest complete backup. V(null) if there is none. A backup of single tables does not count, nor one of a past moment that lacks the time series.
   returned: always
   type: dict
 newest_verified:

@@ -422,7 +422,8 @@ backup:
     C(size), and the number of its C(databases) or C(tables) if it has only some. C(proved) is the time of the last verification, C(failed) that of the last
     failure, with C(why). C(running) is the start of a backup that is running, C(waits) what it waits for, C(progress) its last message. C(overdue) is the
     number of seconds by which the next backup is late. C(hides) describes the backups of an earlier cluster, whose place this empty one has taken.
-    C(suspect) names the time series that may have wrong values in the last backup, and have been repaired since.
+    C(suspect) names the time series that may have wrong values in the last backup, and have been repaired since. C(last_full) is the time of the
+    last manual backup of all databases, if later scheduled ones have only some.
   returned: success
   type: dict
   version_added: 1.1.0

@@ -9,6 +9,7 @@ import typing as t
 from datetime import datetime
 
 from ..module_utils._backup.format.summary import DOUBTFUL_VALUES
+from ..module_utils._backup.schema.catalogue import NO_PAST
 from ..module_utils._common.quantities import format_bytes
 from ..module_utils._common.tables import format_table
 from ..module_utils._common.times import UTC_FORMAT, format_rounded_duration
@@ -63,7 +64,10 @@ def _format_restrictions(backup: BackupFacts) -> str:
         return f"INCOMPLETE: {_format_faults(backup['lacks'])}"
     if backup["reaches"]:
         return f"only values since {backup['reaches']}"
-    return f"only {join_first_few(backup['only'], 3)}" if backup["only"] else ""
+    notes = [f"only {join_first_few(backup['only'], 3)}"] if backup["only"] else []
+    if NO_PAST in backup["left_out"].values():
+        notes.append("no time series")
+    return "; ".join(notes)
 
 
 def _format_faults(faults: t.Sequence[str]) -> str:

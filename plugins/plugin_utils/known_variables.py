@@ -386,9 +386,11 @@ READ_BY = {
         kubeconfig max_fail_percentage name namespace new_name proxy python serial strict table validate_certs
     """),
     "remove": _add_prefix("""
-        api_key ca_cert client_cert client_key confirm context deletion_protection expect_server host hosts image
-        in_cluster kubeconfig max_fail_percentage max_runtime name namespace proxy python serial strict validate_certs
-        volumes wait_timeout
+        api_key backup_databases backup_env backup_keep backup_keep_for backup_key backup_location backup_max_age
+        backup_parallel backup_passwords backup_reread backup_tables ca_cert client_cert client_key confirm context
+        deletion_protection expect_server host hosts image in_cluster kubeconfig max_fail_percentage max_runtime name
+        namespace proxy python s3_access_key s3_addressing_style s3_ca_cert s3_encryption s3_endpoint s3_kms_key
+        s3_region s3_secret_key s3_session_token s3_storage_class serial strict validate_certs volumes wait_timeout
     """),
     "replace_node": _add_prefix("""
         api_key ca_cert client_cert client_key context expect_server host hosts in_cluster kubeconfig kubernetes_node

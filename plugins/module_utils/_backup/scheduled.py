@@ -27,6 +27,7 @@ from .._common.errors import Reason, TaskError
 from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
+from .._engine.checked_starts import read_checked_time
 from .._engine.suspect_periods import list_periods
 from .._kube.client import Client
 from .._sql.direct import Address
@@ -171,7 +172,8 @@ def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[BackupOptions, Dest
 
 def _read_findings() -> LogCheck:
     """Return what checks of replicas have stored. This pod cannot read the nodes' logs."""
-    return LogCheck(list_periods(_read_mounted_files(JOURNAL), time.time()))
+    entries = _read_mounted_files(JOURNAL)
+    return LogCheck(list_periods(entries, time.time()), read_checked_time(entries))
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:

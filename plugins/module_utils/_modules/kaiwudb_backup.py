@@ -26,7 +26,7 @@ from .._cluster.state.snapshot import Snapshot
 from .._common import identity_secrets
 from .._common.backup_limits import parse_duration_option
 from .._common.call import ModuleCall
-from .._common.errors import Reason, Refusal
+from .._common.errors import Reason, Refusal, TaskError
 from .._common.log import suppress
 from .._common.paths import refuse_path_in_installed_collection
 from .._common.quantities import format_bytes
@@ -36,7 +36,7 @@ from .._kube.client import Client
 from .._kube.connection_options import AUTH_ARGS
 from .._kube.errors import KubeError, fallback_if_forbidden
 from .._kube.secrets import decode_secret
-from .._recovery.suspect_replicas import check_logs, list_stored_periods
+from .._recovery.suspect_replicas import check_logs, list_stored_periods, read_suspect_periods
 from .._recovery.task import BackupTask
 from .._recovery.workers import prepare_saving
 from .backups import CLUSTER, KEY, LOCATION, SOURCE, build_backup_task, refuse_invalid_session_count
@@ -116,7 +116,8 @@ def _back_up_cluster(task: BackupTask[BackupOptions], max_age: float | None) -> 
     backup = saved.backup
     url = f"{location.url}/{backup.folder}"
     is_of_other_database = journal.cluster_id not in (None, "", backup.cluster["id"])
-    if not (call.check or is_of_other_database) and backup_files.find_newest_backup_of_whole_databases([backup]):
+    is_recordable = backup.summary.has_whole_databases and not (call.check or is_of_other_database)
+    if is_recordable and not _would_hide_suspect_backup(task, backup):
         _record_backup_in_lease(client, backup, url, max_age, identity_secrets.fingerprint(secrets))
     if hidden := describe_cluster_hidden_by(location, backup):
         saved.warnings.append(f"{names.name}: {predecessors.explain_hidden_cluster(hidden)}")
@@ -165,6 +166,20 @@ def _refuse_during_rollback(journal: Journal, names: Names) -> None:
     if snapshot and snapshot.is_rolling_back:
         problem = f"{names.name} is being rolled back, so a backup would lack the newest rows"
         raise Refusal(problem, Reason.REBUILDING, "Wait for playbook upgrade, or run it again if it was interrupted.")
+
+
+def _would_hide_suspect_backup(task: BackupTask[BackupOptions], new: Backup) -> bool:
+    """Return whether the recorded backup may have wrong values of a database that the new one does not have."""
+    if not new.selected_databases_or_tables:
+        return False
+    with suppress(KubeError, TaskError):
+        lease = task.client.get("Lease", task.names.backup, task.names.namespace)
+        if where := backups.find_suspect_backup_in_lease(lease, read_suspect_periods(task.client, new.cluster)):
+            listed = backup_files.list_backups_of_cluster(task.location, new.cluster)
+            recorded = next((each for each in listed if where.endswith(each.folder)), None)
+            saved = tuple(f"{database}." for database in new.summary.databases)
+            return recorded is None or not all(table.startswith(saved) for table in recorded.doubted_tables)
+    return False
 
 
 def _record_backup_in_lease(

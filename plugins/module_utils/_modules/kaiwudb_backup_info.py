@@ -10,7 +10,7 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from .._backup.format import backup_files, budget, lost_files, predecessors
+from .._backup.format import budget, lost_files, predecessors
 from .._backup.format.summary import Summary, backup_to_dict
 from .._backup.format.suspect_backups import list_backups_with_doubts, read_no_periods
 from .._backup.restoring.choice import explain_missing_backups
@@ -52,11 +52,10 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
     all_backups = [backup for backup in all_backups if backup.folder not in unreadable]
     namesakes = _list_other_clusters_with_same_name(all_backups, params, client)
     finished = [backup for backup in all_backups if backup.finished and backup.cluster_folder not in namesakes]
-    complete = [backup for backup in finished if not backup.faults]
-    verified = backup_files.find_newest_backup_of_whole_databases(
-        backup for backup in complete if (backup.verified or {}).get("good")
-    )
-    newest = backup_files.find_newest_backup_of_whole_databases(complete)
+    complete = [backup for backup in finished if backup.has_whole_databases and not backup.faults]
+    all_verified = [backup for backup in complete if (backup.verified or {}).get("good")]
+    newest = next(iter(complete), None)
+    verified = next(iter(all_verified), None)
     schedule = _read_state_of_scheduled_backups(params, client)
     result: Result = {
         "changed": False,
@@ -91,19 +90,22 @@ def run_module(module: AnsibleModule, _call: ModuleCall) -> Result:
         if namesakes:
             explanation += f". Backups of other clusters with the same name do not count: {', '.join(namesakes)}"
         raise TaskError(explanation, Reason.BACKUP_TOO_OLD, "Check the backup schedule and its last job.", **result)
-    overdue = _warn_of_overdue_backup_of_all_databases(complete, limits[0])
+    overdue = [
+        *_warn_of_overdue_backup_of_all_databases("newest", complete, limits[0]),
+        *_warn_of_overdue_backup_of_all_databases("newest verified", all_verified, limits[1]),
+    ]
     return result | {"msg": msg, "warnings": [*hidden, *overdue, *unreadable.values()]}
 
 
-def _warn_of_overdue_backup_of_all_databases(complete: t.Sequence[Summary], max_age: float | None) -> list[str]:
+def _warn_of_overdue_backup_of_all_databases(
+    label: str, complete: t.Sequence[Summary], max_age: float | None
+) -> list[str]:
     """Return a warning if only a backup of some databases meets `max_age`, where earlier backups had all of them."""
-    newest = backup_files.find_newest_backup_of_whole_databases(
-        backup for backup in complete if not backup.selected_databases_or_tables
-    )
+    newest = next((backup for backup in complete if not backup.selected_databases_or_tables), None)
     if max_age is None or newest is None or time.time() - newest.seconds <= max_age:
         return []
     age = format_rounded_duration(time.time() - newest.seconds)
-    return [f"The newest backup of all databases is {age} old, and later ones have only some. Back up all databases."]
+    return [f"The {label} backup of all databases is {age} old, and later ones have only some. Back up all databases."]
 
 
 def _warn_of_hidden_backups(

@@ -118,6 +118,10 @@ class RemovalTask(Task):
 
     effect = Effect.REMOVES_CLUSTER
 
+    def __init__(self, requested: Options, *, backup_options: Options | None = None) -> None:
+        super().__init__(requested)
+        self.backup_options = backup_options or {}
+
     def options_in_force(self, observed: Observed) -> dict[str, t.Any] | None:
         if observed.statefulset is not None:
             return observed.options_in_force
@@ -128,7 +132,11 @@ class RemovalTask(Task):
         return super().read_database(ctx) if ctx.spec.deletion_protection else ctx
 
     def plan(self, ctx: Context) -> Draft:
-        return planning.plan_cluster_removal(ctx)
+        from .._cluster.run.suspect_backups import mark_backups_before_removal
+
+        draft = planning.plan_cluster_removal(ctx)
+        marking = partial(mark_backups_before_removal, options=self.backup_options)
+        return draft.with_preflight(marking) if draft.plan.steps else draft
 
 
 class SleepTask(Task):
@@ -171,16 +179,17 @@ def check_role_call(call: RoleCall | None, ctx: Context, plan: Plan) -> Plan:
 def create_task(module: AnsibleModule) -> Task:
     """Return the task that deploys, removes, stops or starts the cluster, as the option `state` says."""
     given = parse_requested_options(module.params)
+    state = module.params["state"]
+    if state == "absent":  # it needs only the location of backups, so that no mistake in their other options stops it
+        refuse_unconfirmed_removal(given)
+        backup_options = given.pop("backup_options", None)
+        return RemovalTask(given, backup_options=backup_options)
     requested = prepare_options_for_backup_pods(given)
     schedule = requested.get("backup_schedule")
     if schedule and (warning := cron.explain_assumed_time_zone(schedule, datetime.now().astimezone())):
         module.warn(warning)
-    state = module.params["state"]
     if state in ("stopped", "started"):
         return SleepTask(requested, state=state)
-    if state == "absent":
-        refuse_unconfirmed_removal(requested)
-        return RemovalTask(requested)
     return ClusterTask(requested, backup_options=given.get("backup_options"), role_call=read_role_call())
 
 

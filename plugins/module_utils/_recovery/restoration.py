@@ -190,7 +190,7 @@ def record_verification_in_lease(client: Client, backup: Backup) -> None:
 
     Do nothing for a backup of single tables. Ignore errors of the API server, because the backup is verified anyway.
     """
-    if backup_files.find_newest_backup_of_whole_databases([backup]) is None or backup.summary.faults:
+    if not backup.summary.has_whole_databases or backup.summary.faults:
         return  # a backup of some tables does not verify the others
     names = Names(backup.cluster["name"], backup.cluster["namespace"])
     if read_cluster_id(client, names) != backup.cluster["id"]:

@@ -15,13 +15,13 @@ from .._cluster.spec.names import Names
 from .._cluster.spec.spec import resolve_spec
 from .._cluster.state import look
 from .._cluster.state.journal import Journal
-from .._cluster.state.replica_findings import find_pod_of_node, list_suspect_periods
+from .._cluster.state.replica_findings import find_pod_of_node, list_suspect_periods, read_time_of_checked_starts
 from .._common.call import ModuleCall
 from .._common.errors import TaskError
 from .._common.log import suppress
-from .._common.times import to_unix_time
 from .._common.types import Object
 from .._common.wording import join_first_few
+from .._engine.checked_starts import read_checked_time
 from .._engine.suspect_periods import SuspectPeriod, list_periods
 from .._kube.client import Client
 from .._kube.errors import KubeError, fallback_if_forbidden
@@ -34,13 +34,14 @@ def check_logs(client: Client, names: Names, call: ModuleCall) -> LogCheck:
     try:
         observed = look.read_cluster_objects(client, names, needs_volumes=False)
         if observed.statefulset is None:
-            return _without_logs(names, (), "the collection has neither deployed nor adopted this cluster")
+            return _without_logs(names, LogCheck(), "the collection has neither deployed nor adopted this cluster")
         spec = resolve_spec({"name": names.name, "namespace": names.namespace}, observed.options_in_force)
         with closing(Context(client, spec, observed, call)) as ctx:
             return _check_logs_of_nodes(ctx)
     except KubeError as error:
         configmap = fallback_if_forbidden(lambda: client.get("ConfigMap", names.journal, names.namespace), None)
-        return _without_logs(names, list_stored_periods(configmap), str(error))
+        stored = LogCheck(list_stored_periods(configmap), read_checked_time((configmap or {}).get("data") or {}))
+        return _without_logs(names, stored, str(error))
 
 
 def read_suspect_periods(
@@ -69,19 +70,18 @@ def _check_logs_of_nodes(ctx: Context) -> LogCheck:
     observed = ctx.refresh_database_nodes()
     check = check_replicas(ctx, 0, is_for_backups=True)
     periods = list_suspect_periods(ctx.observed, check.findings, check.ended_findings)
+    incomplete = LogCheck(periods, read_time_of_checked_starts(ctx.observed))
     if observed.nodes is None:
-        return _without_logs(ctx.names, periods, observed.engine_silence)
+        return _without_logs(ctx.names, incomplete, observed.engine_silence)
     unread = [node for node in observed.member_nodes() if node.id not in check.logged_nodes]
     if not unread:
         return LogCheck(periods)
     pods = join_first_few([find_pod_of_node(observed, node.id) or f"node {node.id}" for node in unread], 5)
     warning = (
-        f"{ctx.names.name}: this backup could not read the log of {pods} (logs/TsEngine.*.log in its store), {_RISK} "
-        "The oldest complete backup stays, and so does the last one before that node's latest start."
+        f"{ctx.names.name}: this backup could not read the log of {pods} (logs/TsEngine.*.log in its store), {_RISK}"
     )
-    starts = [start for node in unread if (start := to_unix_time(node.started_at))]
-    return LogCheck(periods, starts, [warning])
+    return incomplete._replace(warnings=[warning])
 
 
-def _without_logs(names: Names, periods: t.Sequence[SuspectPeriod], why: str) -> LogCheck:
-    return LogCheck(periods, warnings=[f"{names.name}: this backup could not read the nodes' logs ({why}), {_RISK}"])
+def _without_logs(names: Names, known: LogCheck, why: str) -> LogCheck:
+    return known._replace(warnings=[f"{names.name}: this backup could not read the nodes' logs ({why}), {_RISK}"])

@@ -8,5 +8,5 @@
     state: absent
   vars:
     # The action plugin takes these options from the variables kaiwudb_OPTION. "connection" is kubeconfig, context and so on.
-    __kaiwudb_reads: [connection, image, volumes, confirm, deletion_protection, max_runtime, wait_timeout]
+    __kaiwudb_reads: [connection, image, volumes, confirm, deletion_protection, backup_options, max_runtime, wait_timeout]
   register: kaiwudb_result

@@ -83,26 +83,41 @@ def test_good_backup_stays_and_the_later_one_stays_suspect_after_the_repair(plac
 def test_restore_finds_the_fault_of_a_dropped_table_in_the_logs_and_doubts_the_others_too(place):
     site, location, good, _wrong = back_up_before_and_after_fault(place)
     site.readings.execute(f"DROP TABLE {TABLE}")
-    has_succeeded, output = site.run([*site.build_command("remove", deletion_protection=False), "--check"])
-    assert (has_succeeded, "may have wrong values of all time series" in output) == (True, True)
     assert_latest_is_refused(site, "restore", good, restore_tables=TABLE, **location)
     assert_latest_is_refused(site, "restore", good, restore_tables=f"{OTHER_TABLE}={OTHER_TABLE}_latest", **location)
 
 
-def test_extra_rows_are_blamed_on_their_node_once_its_old_log_is_back(place):
+def test_rebuild_refuses_the_suspect_backup_of_a_removed_cluster(place):
+    site, location, good, _wrong = back_up_before_and_after_fault(place)
+    assert "has marked 1 backup" in site.must_play("remove", deletion_protection=False, volumes="wipe")
+    assert_latest_is_refused(site, "rebuild", good, **location)
+
+
+def hide_log_of_extra_rows(place):
+    """Return a site whose first node has extra rows, and a new log that does not show their cause."""
     site = Site(place, IMAGE, seed=1)
     site.readings.write_history(10_000)
     mix_up_devices(site, [0], adds_rows=True)
     if site.check_replicas()["answer"] == "equal":
         pytest.skip("this release does not mix up devices")
     rename_in_store(place, "logs", "hidden")
-    check = site.check_replicas()
-    assert (check["answer"], check["replace"]) == ("suspect", None)
-
     has_succeeded, output = site.run(site.build_command("restart"))
-    assert (has_succeeded, "is damaged" in output) == (False, True)
+    assert (has_succeeded, "Replace no node before" in output) == (False, True)
+    return site
+
+
+def test_extra_rows_are_blamed_on_their_node_once_its_old_log_is_back(place):
+    site = hide_log_of_extra_rows(place)
     store = place.directory(NAME, 0)
     on_node(place.kube_node_of_volume(NAME, 0), "sh", "-c", 'cp "$1"/hidden/TsEngine.*.log "$1/logs"', "sh", store)
     assert [node["pod"] for node in site.check_replicas()["nodes"]] == [f"{NAME}-0"]
     site.must_play("replace_node", node=f"{NAME}-0")
+    assert (site.check_replicas()["answer"], site.readings.find_wrong_devices()) == ("equal", [])
+
+
+def test_sound_nodes_are_not_replaced_for_extra_rows_whose_log_is_lost(place):
+    site = hide_log_of_extra_rows(place)
+    has_succeeded, output = site.run(site.build_command("replace_node", node=f"{NAME}-1"))
+    assert (has_succeeded, "Replace no node before" in output) == (False, True)
+    site.must_play("replace_node", node=f"{NAME}-0", waive="replicas_equal")
     assert (site.check_replicas()["answer"], site.readings.find_wrong_devices()) == ("equal", [])

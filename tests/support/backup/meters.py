@@ -38,6 +38,7 @@ class Database(FakeDatabase):
         self.held_back = 0  # number of rows that are counted but not returned
         self.error = None  # of each query of rows
         self.replicas = {}  # the rows of its only range, by node id
+        self.starts = []  # the build and the Unix time of each node's last start
         self.zeros = 0  # rows in which another column has 0 instead of NULL
         self.meanwhile = []  # rows that are inserted while the next ones are read
 
@@ -48,6 +49,8 @@ class Database(FakeDatabase):
     def answer(self, sql):
         if "SHOW TAG VALUES" in sql:
             return [(str(device), place, None) for device, place in self.places.items()]
+        if "started_at" in sql:
+            return [{"build_tag": build, "started_at": format_utc(start)} for build, start in self.starts]
         if "meters" not in sql:
             return self._describe_replicas(sql) if self.replicas else []
         if self.error:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import marshal
 import sys
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cache
 from types import ModuleType
@@ -35,6 +36,9 @@ def copied(obj: Any) -> Any:
 
 class Clock:
     """A stand-in for the module `time`. It advances only when a test sets it, or when the code sleeps."""
+
+    gmtime = staticmethod(time.gmtime)
+    strftime = staticmethod(time.strftime)
 
     def __init__(self) -> None:
         self.now = 1000.0

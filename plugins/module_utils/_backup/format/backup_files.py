@@ -312,6 +312,12 @@ def list_backups(destination: Destination, cluster: str = "") -> BackupList:
     return BackupList(sorted(summaries, key=lambda summary: summary.seconds, reverse=True), unreadable)
 
 
+def list_backups_of_cluster(destination: Destination, cluster: t.Mapping[str, str]) -> list[Summary]:
+    """Return the readable backups of the cluster with this name, namespace and id, the newest first."""
+    backups = list_backups(destination, f"{cluster['name']}-{cluster['id'][:8]}").backups
+    return [backup for backup in backups if backup.is_of_cluster(cluster)]
+
+
 def _read_summary(destination: Destination, folder: str, file_sizes: t.Mapping[str, int]) -> Summary | None:
     """Return the summary of a backup with what has happened to it since; None if the folder has no backup."""
     summary = _read_valid_summary(destination, folder, file_sizes)

@@ -24,14 +24,14 @@ from dataclasses import replace
 
 from ..._common.errors import Reason, TaskError
 from ..._common.log import log_ignored_error, suppress
-from ..._common.times import format_exact_duration
+from ..._common.times import format_exact_duration, format_utc
 from ..._common.wording import join_first_few, pluralize
 from ..._engine.suspect_periods import SuspectPeriod
 from ..storage.destination import Destination, write_file_once
 from . import backup_files
 from .backup_files import Backup
 from .summary import AnyBackup, Summary
-from .suspect_backups import list_backups_with_doubts
+from .suspect_backups import find_end_time, list_backups_with_doubts
 from .unneeded_files import delete_unneeded_files
 
 _MOST_EXPLAINED_BACKUPS = 3
@@ -49,7 +49,7 @@ def remove_old_backups(
     say: t.Callable[[str], None] = lambda _line: None,
     check_mode: bool = False,
     only_steps: bool = False,
-    keeps_newest_before: t.Sequence[float] = (),
+    unchecked_starts: t.Sequence[float] = (),
     suspect_periods: t.Sequence[SuspectPeriod] = (),
 ) -> list[str]:
     """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`. Say which, and return their names.
@@ -61,8 +61,7 @@ def remove_old_backups(
     Args:
         check_mode: Only name those that would go if `new_backup` were complete.
         only_steps: Remove nothing but the steps that have led to `new_backup`.
-        keeps_newest_before: Unix times since which values may be wrong. The last complete backup before each stays.
-            So does the oldest one, because the values may have been wrong before these times too.
+        unchecked_starts: Unix times since which values may be wrong. Backups from before them stay.
         suspect_periods: Of the cluster. Backups from these times count as having faults.
     """
     removed = []
@@ -75,8 +74,15 @@ def remove_old_backups(
         )
         if unreadable:
             warn(join_first_few(list(unreadable.values()), _MOST_EXPLAINED_BACKUPS, " "))
-        for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds, keeps_newest_before):
+        before_starts = _select_backups_before_starts(backups, new, unchecked_starts)
+        for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds):
             if only_steps and not (backup.finished and backup.reaches):
+                continue
+            if start := before_starts.get(backup.folder):
+                warn(
+                    f"backup {backup.name} stays, because a node has started at {format_utc(start)}, and later backups "
+                    "may have wrong values of time series. That ends when playbook status has read all nodes' logs."
+                )
                 continue
             if _is_protected(destination, backup):
                 warn(f"backup {backup.name} stays for up to a week, because of an unfinished restore or a rollback.")
@@ -97,7 +103,7 @@ def remove_old_backups(
 
 
 def _find_outdated_backups(
-    backups: list[Summary], new: Summary, keep_count: int | None, keep_seconds: float | None, doubts: t.Sequence[float]
+    backups: list[Summary], new: Summary, keep_count: int | None, keep_seconds: float | None
 ) -> t.Iterator[tuple[Summary, str]]:
     """Yield the backups that the new one replaces, each with the reason."""
     # The earlier of two clocks, so that neither a wrong one nor a long run deletes more than check mode has named.
@@ -118,9 +124,6 @@ def _find_outdated_backups(
     verified = [backup for backup in complete if (backup.verified or {}).get("good")]
     # Another run may have finished a newer backup meanwhile.
     kept = {backup.folder for backup in (new, *complete[:1], *verified[:1])}
-    kept |= {next((backup.folder for backup in complete if backup.seconds < since), "") for since in doubts}
-    if doubts:
-        kept |= {backup.folder for backup in complete[-1:]}
     positions = itertools.accumulate((not backup.faults for backup in whole), initial=0)
     for position, backup in zip(positions, whole, strict=False):
         if backup.folder in kept:
@@ -129,6 +132,20 @@ def _find_outdated_backups(
             yield backup, f"older than {format_exact_duration(round(keep_seconds))}"
         elif keep_count is not None and position >= keep_count:
             yield backup, f"beyond the limit of {pluralize(keep_count, 'backup')}"
+
+
+def _select_backups_before_starts(backups: list[Summary], new: Summary, starts: t.Sequence[float]) -> dict[str, float]:
+    """Return the last complete backup before each start, and the oldest one, by folder with that start.
+
+    The database tells only the latest start of a node. The oldest backup is from before its earlier ones too.
+    """
+    complete = [each for each in backups if _is_comparable(each, new) and not (each.reaches or each.faults)]
+    selected = {}
+    for start in sorted(starts, reverse=True):
+        if earlier := [each.folder for each in complete if find_end_time(each) <= start]:
+            selected[earlier[0]] = start
+            selected[earlier[-1]] = start
+    return selected
 
 
 def _list_backups_of_former_selections(backups: list[Summary], new: Summary) -> list[str]:

@@ -95,6 +95,11 @@ class Summary(AnyBackup):
         return NO_PAST in self.left_out.values()
 
     @property
+    def has_whole_databases(self) -> bool:
+        """Whether it has all tables and values of its databases. Only such a backup meets a limit for their age."""
+        return not (self.asked.get("tables") or self.reaches or self.lacks_time_series)
+
+    @property
     def faults(self) -> dict[str, str]:
         """The tables or rows that it should have, but could not read, with the causes."""
         return {name: why for name, why in self.left_out.items() if why.startswith((UNREADABLE, SHORT_REPLICA))}

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Finds the backups that were made while a time series had a suspect replica, also if they did not know that.
 
-The journal of their cluster knows the periods. Each backup run also writes the result into the folders of the backups,
-where it outlives the cluster.
+The journal of their cluster knows the periods. Each backup run and the cluster's removal also write the result into the
+folders of the backups, where it outlives the cluster.
 """
 
 from __future__ import annotations
@@ -52,24 +52,31 @@ def list_backups_with_doubts(destination: Destination, cluster: str, read_period
     return BackupList(list(map(add_doubts, backups)), unreadable)
 
 
-def mark_suspect_backups(destination: Destination, new: Backup, periods: t.Sequence[SuspectPeriod]) -> bool:
-    """Mark the finished backups of the new one's cluster that fall into these periods. Return whether any was new."""
-    backups = backup_files.list_backups(destination, new.cluster_folder).backups if periods else []
-    has_marked = False
+def mark_suspect_backups(
+    destination: Destination, backups: t.Iterable[Summary], periods: t.Sequence[SuspectPeriod], *, check_mode: bool
+) -> list[Summary]:
+    """Mark the finished backups that fall into these periods of their cluster. Return those that lacked the mark."""
+    marked = []
     for backup in backups:
-        if backup.is_of_cluster(new.cluster) and (doubts := _find_new_doubts(destination, backup, periods)):
-            backup_files.mark_as_suspect(destination, backup, backup.faults | doubts)
-            has_marked = True
-    return has_marked
+        if doubts := _find_new_doubts(destination, backup, periods):
+            marked.append(backup)
+            if not check_mode:
+                backup_files.mark_as_suspect(destination, backup, backup.faults | doubts)
+    return marked
 
 
 def _identify_cluster(backup: Summary) -> tuple[str, str | None]:
     return backup.cluster_folder, backup.cluster.get("namespace")
 
 
-def _overlaps(period: SuspectPeriod, backup: Backup | Summary) -> bool:
+def find_end_time(backup: Backup | Summary) -> float:
+    """Return the Unix time after which the backup has read no rows."""
     finished = to_unix_time(backup.finished) or math.inf  # in whole seconds, and by another clock than the others
-    return backup.seconds <= period.until and period.since <= max(finished + 1, backup.seconds)
+    return max(finished + 1, backup.seconds)
+
+
+def _overlaps(period: SuspectPeriod, backup: Backup | Summary) -> bool:
+    return backup.seconds <= period.until and period.since <= find_end_time(backup)
 
 
 def _find_new_doubts(destination: Destination, summary: Summary, periods: t.Sequence[SuspectPeriod]) -> dict[str, str]:

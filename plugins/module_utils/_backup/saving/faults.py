@@ -7,12 +7,14 @@ Such a backup is finished and can be restored. But its run fails, and it takes t
 
 from __future__ import annotations
 
+import math
 import random
 import typing as t
 from contextlib import contextmanager
 
 from ..._common.errors import Reason, TaskError
 from ..._common.wording import join_first_few
+from ..._engine.checked_starts import query_unchecked_starts
 from ..._engine.replica_counts import SeriesRange, compare_replicas, read_layout
 from ..._engine.suspect_periods import SuspectPeriod
 from ..format.backup_files import Backup
@@ -33,7 +35,7 @@ class LogCheck(t.NamedTuple):
     """What the nodes' logs and the journal tell about wrong values, which no count shows."""
 
     periods: t.Sequence[SuspectPeriod] = ()
-    unread_starts: t.Sequence[float] = ()  # when the nodes whose logs could not be read have last started
+    checked_time: float = math.inf  # if a log was not read: the Unix time before which all starts have been checked
     warnings: t.Sequence[str] = ()
 
 
@@ -87,6 +89,15 @@ def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, 
             for replica in comparison.short
         }
     return {}
+
+
+def find_unchecked_starts(open_session: OpenSession, logs: LogCheck) -> list[float]:
+    """Return the Unix times at which nodes may have mixed up devices, without anybody knowing yet."""
+    if logs.checked_time == math.inf:
+        return []
+    with ignore_failures(Reason.FORBIDDEN), RetryingSession(open_session) as session:  # it needs the role admin
+        return query_unchecked_starts(session.run_sql, logs.checked_time)
+    return []
 
 
 def raise_if_incomplete(backup: Summary) -> None:

@@ -67,8 +67,7 @@ def plan_backup(
     """Return the next backup, and whether an earlier run has begun it."""
     [identity] = session.run_sql("SELECT kwdb_internal.cluster_id()::STRING AS id, version() AS version")
     cluster = {**request.cluster, **identity}
-    backups = backup_files.list_backups(destination, f"{cluster['name']}-{cluster['id'][:8]}").backups
-    backups = [summary for summary in backups if summary.is_of_cluster(cluster)]
+    backups = backup_files.list_backups_of_cluster(destination, cluster)
     begun = read_backup_to_continue(destination, backups, request)
     if begun and (request.as_of or _fits_stores(session, destination, begun)):
         return begun, True

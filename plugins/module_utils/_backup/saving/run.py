@@ -181,8 +181,9 @@ def _make_one_backup(
         """Return whether the plan of the new backup is outdated by what they show."""
         nonlocal logs
         logs = check_logs(new)
-        has_marked = not check_mode and suspect_backups.mark_suspect_backups(destination, new, logs.periods)
-        return has_marked or any(period.has_ended and new.seconds <= period.until for period in logs.periods)
+        older = backup_files.list_backups_of_cluster(destination, new.cluster) if logs.periods else []
+        marked = suspect_backups.mark_suspect_backups(destination, older, logs.periods, check_mode=check_mode)
+        return bool(marked) or any(period.has_ended and new.seconds <= period.until for period in logs.periods)
 
     def mark_suspect_tables(new: Backup) -> None:
         read_logs(new)
@@ -198,7 +199,7 @@ def _make_one_backup(
             say=say,
             check_mode=check_mode,
             only_steps=keeps_older,
-            keeps_newest_before=logs.unread_starts,
+            unchecked_starts=faults.find_unchecked_starts(open_session, logs),
             suspect_periods=logs.periods,
         )
         return BackupResult(new, is_begun, removed, [*warnings, *logs.warnings])

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from ..._backup.format import predecessors
 from ..._backup.storage.bucket import IMPATIENT, S3_ARGS
-from ..._backup.storage.destination import open_destination
+from ..._backup.storage.destination import Destination, open_destination
 from ..._common.errors import TaskError
 from ..._common.times import to_unix_time
 from ..._common.types import Object
@@ -29,11 +29,15 @@ if t.TYPE_CHECKING:
 _NOT_CHECKED = "not checked for backups of a lost cluster"
 
 
+def open_location_briefly(options: Options) -> Destination:
+    """Return the location in the option `backup_options`. If it is a bucket that does not answer, its requests fail soon."""
+    return open_destination(parse_backup_options(options, S3_ARGS) | {IMPATIENT: True})
+
+
 def list_backups_of_name(options: Options, name: str) -> list[Summary]:
     from ..._backup.format import backup_files  # a settled run does not need it
 
-    destination = open_destination(parse_backup_options(options, S3_ARGS) | {IMPATIENT: True})
-    return backup_files.list_backups(destination, name).backups
+    return backup_files.list_backups(open_location_briefly(options), name).backups
 
 
 def add_warning_of_earlier_backups(

@@ -163,5 +163,5 @@ def _add_removal_checks(plan: Plan, logins: LoginSecrets, erased_claims: t.Seque
     if not plan.steps:
         return Draft(plan)
     rights = partial(preflight.check_removal_rights, logins=logins, erased_claims=erased_claims)
-    checks = (preflight.check_removal_gates, rights, preflight.warn_of_suspect_backups)
+    checks = (preflight.check_removal_gates, rights)
     return Draft(plan, preflight=checks, recheck=(preflight.check_removal_gates,))

@@ -287,18 +287,6 @@ def check_removal_gates(ctx: Context, plan: Plan) -> Plan:
     return plan
 
 
-def warn_of_suspect_backups(ctx: Context, plan: Plan) -> Plan:
-    """Return the plan with a warning if the journal or a log, which it removes, puts the newest backup in doubt."""
-    from ..context.replica_check import find_suspect_periods_briefly
-    from ..state import backups
-
-    observed = ctx.observed
-    cronjob = backups.find_schedule_cronjob(observed, ctx.spec)
-    state = backups.read_backup_state(ctx.client, ctx.names, cronjob, observed.at.timestamp())
-    periods = find_suspect_periods_briefly(ctx) if state.last else []
-    return plan.with_early_warnings(backups.warn_of_forgotten_doubts(state, periods, ctx.spec.name))
-
-
 def check_removal_rights(ctx: Context, plan: Plan, logins: LoginSecrets, erased_claims: t.Sequence[str]) -> Plan:
     """Raise Refusal if a right is missing. Warn of Secrets that will stay, and of data that will not."""
     warnings = [*objects_of.warn_of_undeletable_app_secret(ctx.spec, ctx.observed)]

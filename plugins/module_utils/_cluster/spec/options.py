@@ -577,7 +577,7 @@ OPTIONS: tuple[Option, ...] = (
         "backup_options",
         "dict",
         "Options of M(kaiwudb.kubernetes.kaiwudb_backup) for scheduled backups, such as C(location) and C(keep_for). Kept in the Secret C(NAME-backups).",
-        "A rollback to a snapshot writes its backup to the same location.",
+        "A rollback to a snapshot writes its backup to the same location. A removal marks the backups there that may have wrong values.",
     ),
     _build_option(
         "users",

@@ -60,6 +60,7 @@ class BackupState:
     progress: str = ""  # the last message of the running backup
     hides: str = ""  # describes the backups of an earlier cluster, whose place this empty one has taken
     suspect: str = ""  # the time series that were suspect during the last backup, and have been repaired since
+    last_full: str = ""  # time of the last manual backup of everything, if later scheduled ones have only a part
 
     @classmethod
     def from_dict(cls, fields: t.Mapping[str, t.Any]) -> BackupState:
@@ -170,6 +171,7 @@ def build_backup_state(
         waits,
         max(0.0, now - (to_unix_time(since) or now) - max_age, now - due if due and scheduled_extent else 0.0),
         hides=str(reports[-1].get("hides") or "") if reports and last is scheduled else "",
+        last_full=manual.at if manual and last is scheduled and scheduled_extent and not manual_extent else "",
     )
 
 
@@ -178,9 +180,21 @@ def _build_newest_backup(stored: t.Mapping[str, t.Any]) -> NewestBackup:
     return NewestBackup(**stored_format.select_fields_of_right_type(NewestBackup, stored))
 
 
-def _select_periods_of_newest_backup(backups: BackupState, periods: t.Iterable[SuspectPeriod]) -> list[SuspectPeriod]:
-    moment = to_unix_time(backups.last.at) if backups.last else None  # in whole seconds
+def _select_periods_at(backup_time: str, periods: t.Iterable[SuspectPeriod]) -> list[SuspectPeriod]:
+    moment = to_unix_time(backup_time)  # in whole seconds
     return [period for period in periods if moment and period.since <= moment + 1 <= period.until]
+
+
+def _select_periods_of_newest_backup(backups: BackupState, periods: t.Sequence[SuspectPeriod]) -> list[SuspectPeriod]:
+    """Return the periods during the newest backup, and during the last one of all databases."""
+    times = (backups.last.at if backups.last else "", backups.last_full)
+    return [period for backup_time in times for period in _select_periods_at(backup_time, periods)]
+
+
+def find_suspect_backup_in_lease(lease: Object | None, periods: t.Iterable[SuspectPeriod]) -> str:
+    """Return the location of the backup that the Lease records, if it is from one of these periods; else ""."""
+    backup_time = (lease or {}).get("spec", {}).get("acquireTime") or ""
+    return annotations_of(lease).get(BACKUP, "") if _select_periods_at(backup_time, periods) else ""
 
 
 def add_suspect_tables(backups: BackupState, observed: Observed) -> BackupState:
@@ -192,7 +206,7 @@ def add_suspect_tables(backups: BackupState, observed: Observed) -> BackupState:
     return replace(backups, suspect=join_first_few(tables, 3))
 
 
-def warn_of_forgotten_doubts(backups: BackupState, known: t.Iterable[SuspectPeriod], name: str) -> list[str]:
+def warn_of_forgotten_doubts(backups: BackupState, known: t.Sequence[SuspectPeriod], name: str) -> list[str]:
     """Return a warning for a removal if only the cluster may know that its backups are suspect."""
     periods = _select_periods_of_newest_backup(backups, known)
     if not periods:
@@ -200,9 +214,9 @@ def warn_of_forgotten_doubts(backups: BackupState, known: t.Iterable[SuspectPeri
     tables = join_first_few(sorted({period.table for period in periods}), 3)
     since = format_utc(min(period.since for period in periods))
     return [
-        f"the backups of {name} since {since} may have wrong values of {tables}. They look complete once the cluster "
-        "is removed, unless playbook backup marks them first. For a rebuild or restore, set kaiwudb_restore_backup to "
-        "a backup from before that time."
+        f"the backups of {name} since {since} may have wrong values of {tables}. This run cannot mark them without "
+        "access to their kaiwudb_backup_location, so they look complete once the cluster is removed. For a rebuild or "
+        "restore, set kaiwudb_restore_backup to a backup from before that time."
     ]
 
 
@@ -246,7 +260,7 @@ def describe_backup_state(backups: BackupState, now: float) -> list[str]:
         lines.append(f"DATA MAY BE MISSING: {explain_hidden_cluster(backups.hides)}")
     if backups.suspect:
         lines.append(
-            f"IT MAY HAVE WRONG VALUES of {backups.suspect}, because it is from before the repair. Make a backup"
+            f"IT MAY HAVE WRONG VALUES of {backups.suspect} from before the repair. Make a backup of all databases"
         )
     if backups.failed:
         lines.append(f"THE LAST ONE FAILED {format_age(backups.failed)} ago: {backups.why}")

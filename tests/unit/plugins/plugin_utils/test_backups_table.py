@@ -8,7 +8,7 @@ from datetime import datetime, timezone
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.backup_files import Backup
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.parts import Part
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format.summary import backup_to_dict
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import NO_PAST, Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.plugin_utils.backups_table import format_backups_table
 
 NOW = datetime(2026, 12, 21, 23, 0, tzinfo=timezone.utc)
@@ -32,6 +32,11 @@ BACKUPS = [
     build_backup("20261219T020000Z-0001", finished=None),
     build_backup("20261211T020000Z-0002", verified=VERIFICATION | {"good": False}, tables=FIVE_TABLES),
 ]
+
+
+def test_backup_of_a_past_moment_is_shown_without_time_series():
+    backup = BACKUPS[0] | {"left_out": {"plant.meters": NO_PAST}}
+    assert format_backups_table([backup], NOW)[1].endswith("  no time series")
 
 
 def test_table_of_backups_shows_time_size_and_verification():

@@ -38,6 +38,18 @@ def test_run_that_completes_an_interrupted_backup_also_makes_a_new_one(directory
     assert make_backup.call_args.args[2].s3["s3_ca_cert"] == __file__
 
 
+@pytest.mark.parametrize(("entry", "checked_time"), [("1970-01-01T00:01:00Z", 60), ("", 0)])
+def test_scheduled_backup_reads_up_to_which_start_the_logs_are_checked(directory, monkeypatch, entry, checked_time):
+    journal = Path(directory.url) / ".journal"
+    journal.mkdir(parents=True)
+    (journal / "starts-checked-until").write_text(entry)
+    monkeypatch.setattr(scheduled, "JOURNAL", journal)
+    result = run.BackupResult(create_backup(directory, 1), False, [], [])
+    monkeypatch.setattr(run, "make_backup", make_backup := Mock(return_value=result))
+    scheduled.make_scheduled_backup(SETTINGS | {"options": {"location": directory.url}}, print)
+    assert make_backup.call_args.kwargs["check_logs"]().checked_time == checked_time
+
+
 def test_program_of_a_scheduled_backup_names_the_claim_if_it_cannot_write_to_its_volume(tmp_path, monkeypatch):
     """The pod does not know the variable in which the user named the claim."""
     monkeypatch.setattr(scheduled, "CLAIM", tmp_path)

@@ -9,7 +9,7 @@ from unittest.mock import Mock
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import Catalogue
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import NO_PAST, Catalogue
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.storage.destination import Directory
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup_info
@@ -46,6 +46,23 @@ def test_all_backups_are_listed_with_the_newest_finished_and_the_newest_verified
     assert [result["newest"], result["newest_verified"]] == result["backups"][1:]
     assert (result["changed"], result["others"], result["schedule"], create_client.called) == (False, [], None, False)
     assert result["msg"].startswith("2 backups in") and result["msg"].endswith("10 days old")
+
+
+@pytest.mark.parametrize("option", ["max_age", "max_verified_age"])
+def test_backup_of_a_past_moment_without_its_time_series_meets_no_limit(tmp_path, option):
+    create_backups(tmp_path)
+    catalogue = Catalogue(left_out={"plant.meters": NO_PAST})
+    create_backup(Directory(str(tmp_path)), int(time.time() / HOUR) - 1, catalogue=catalogue, verified={"good": True})
+    with fails_with("backup_too_old", "too old: newest"):
+        run_module(tmp_path, **{option: "20h"})
+
+
+def test_verification_of_some_databases_meets_the_limit_with_a_warning(tmp_path):
+    create_backups(tmp_path)
+    asked = {"databases": ["crm"]}
+    create_backup(Directory(str(tmp_path)), int(time.time() / HOUR) - 1, asked=asked, verified={"good": True})
+    [warning] = run_module(tmp_path, max_verified_age="9d")["warnings"]
+    assert warning.startswith("The newest verified backup of all databases is 10 days old")
 
 
 @pytest.mark.parametrize(

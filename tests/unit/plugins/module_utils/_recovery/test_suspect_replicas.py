@@ -5,6 +5,7 @@
 from dataclasses import replace
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup import packing
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
@@ -20,6 +21,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Reason, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import checked_starts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.findings import (
     Fault,
     Finding,
@@ -34,7 +36,6 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect
     list_periods,
 )
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import (
     check_logs,
     read_suspect_periods,
@@ -42,16 +43,16 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspe
 
 from tests.support.cluster.factories import row
 from tests.support.cluster.runs import KW, run_once
-from tests.support.cluster.series_runs import read_status, repair, with_empty_replica
+from tests.support.cluster.series_runs import (
+    accept_values,
+    read_status,
+    repair,
+    with_empty_replica,
+    with_unnoticed_kill,
+)
 from tests.support.cluster.series_world import SeriesWorld
 
 NAMES = Names(KW["name"], KW["namespace"])
-
-
-def with_unnoticed_kill(clock):
-    world = SeriesWorld(clock)
-    world.series_logs[1].starts(tables_with_deleted_devices=[78])
-    return world
 
 
 @pytest.mark.parametrize("check", [False, True])
@@ -73,6 +74,39 @@ def test_backup_names_the_pod_whose_log_it_cannot_read(clock):
     world.series_logs[2].run_script = lambda _script: ""
     logs = check_logs(world, NAMES, ModuleCall())
     assert "could not read the log of kw-1 " in logs.warnings[0]
+    assert logs.checked_time == 0
+
+
+def read_checked_time(world):
+    return checked_starts.read_checked_time(world["ConfigMap/kw-journal"]["data"])
+
+
+@pytest.fixture
+def world(clock, monkeypatch):
+    """Return a cluster with time series and a backup schedule."""
+    monkeypatch.setattr(packing, "build_archive", lambda name, max_pieces: [name.encode()])
+    world = SeriesWorld(clock)
+    run_once(world, options={"backup_schedule": "hourly", "backup_options": {"location": "s3://backups"}})
+    return world
+
+
+def test_check_tells_scheduled_backups_of_each_start_once(world):
+    world.kill(1)
+    assert read_checked_time(world) <= world.started_at[1]
+    read_status(world)
+    assert world.started_at[1] < read_checked_time(world) <= world.started_at[1] + 1
+    world.writes.clear()
+    read_status(world)
+    assert world.writes == []
+
+
+def test_start_stays_unchecked_while_a_log_cannot_be_read(world):
+    read_status(world)
+    checked_time = read_checked_time(world)
+    world.kill(1)
+    world.series_logs[1].run_script = lambda _script: ""
+    assert check_logs(world, NAMES, ModuleCall()).checked_time == checked_time
+    assert 0 < read_checked_time(world) == checked_time
 
 
 @pytest.mark.parametrize("request_name", ["exec", "list"])
@@ -93,10 +127,6 @@ def read_periods(world, call=None, **changes):
     return read_suspect_periods(
         world, {"name": NAMES.name, "namespace": NAMES.namespace, "id": cluster_id} | changes, call
     )
-
-
-def accept_values(world):
-    world["ConfigMap/kw-journal"]["data"]["wrong-values-accepted-until"] = format_utc(world.clock.time())
 
 
 @pytest.mark.parametrize("end", [lambda world: repair(world, "kw-0"), accept_values], ids=["repair", "acceptance"])
@@ -166,34 +196,6 @@ def test_status_asks_for_a_backup_if_the_newest_is_from_before_the_repair(clock,
     assert "backup_suspect" not in list_kinds()
     repair(world, "kw-0")
     assert ("backup_suspect" in list_kinds()) == is_suspect
-
-
-@pytest.mark.parametrize("check", [False, True])
-@pytest.mark.parametrize(
-    ("stage", "seconds_after_fault", "warns"),
-    [
-        ("unnoticed", -10, False),
-        ("unnoticed", 10, True),
-        ("found", -10, False),
-        ("found", 10, True),
-        ("repaired", 10, True),
-        ("repaired", 10**9, False),
-    ],
-)
-def test_removal_warns_if_only_the_cluster_knows_of_suspect_backups(clock, stage, seconds_after_fault, warns, check):
-    world = with_unnoticed_kill(clock)
-    fault = clock.time()
-    world.create(
-        NAMES.build_manifest("Lease", NAMES.backup, spec={"acquireTime": format_utc(fault + seconds_after_fault)})
-    )
-    clock.now += 100
-    if stage != "unnoticed":
-        read_status(world)
-    if stage == "repaired":
-        repair(world, "kw-0")
-    warnings = run_once(world, RemovalTask, {"deletion_protection": False}, check=check)["warnings"]
-    expected = f"the backups of kw since {format_utc(fault)} may have wrong values of all time series."
-    assert any(expected in warning for warning in warnings) == warns
 
 
 def test_period_ends_by_the_clock_of_the_database():

@@ -117,21 +117,36 @@ def test_node_that_is_killed_while_workers_save_fails_the_run_and_the_older_back
     assert [bool(each.faults) for each in backup_files.list_backups(directory).backups] == [True, False]
 
 
-def test_last_backup_before_the_start_of_a_node_stays_while_its_log_cannot_be_read(directory, database):
+def back_up_without_logs(directory, database, checked_time=0.0):
+    options = BackupOptions(name="orders", namespace="shop", keep=1, parallel=1)
+    logs = LogCheck(checked_time=checked_time)
+    return run.make_backup(directory, database.open_session, options, print, check_logs=lambda: logs)
+
+
+def test_last_backup_before_the_start_of_a_node_stays_until_that_start_is_checked(directory, database):
     oldest, _unneeded, good = (back_up(directory, database, keep=None) for _backup in range(3))
+    database.starts = [("V3.2.2", good.seconds + 1)]
     for _backup in range(2):
-        newest = back_up(directory, database, check_logs=lambda: LogCheck(unread_starts=[good.seconds + 1]))
-        assert [each.name for each in read_all_backups(directory)] == [newest.name, good.name, oldest.name]
-    back_up(directory, database)
+        result = back_up_without_logs(directory, database)
+        assert [each.name for each in read_all_backups(directory)] == [result.backup.name, good.name, oldest.name]
+        assert result.warnings[0].startswith(f"backup {good.name} stays, because a node has started at 1970-01-03T02")
+    back_up_without_logs(directory, database, checked_time=good.seconds + 2)
     assert len(read_all_backups(directory)) == 1
 
 
-def test_good_backup_outlasts_further_starts_of_a_node_whose_log_cannot_be_read(directory, database):
+def test_good_backup_outlasts_further_unchecked_starts(directory, database):
     good = newest = back_up(directory, database)
     for _start in range(3):
-        logs = LogCheck(unread_starts=[newest.seconds + 1])
-        newest = back_up(directory, database, check_logs=lambda logs=logs: logs)
+        database.starts = [("V3.2.2", newest.seconds + 1)]
+        newest = back_up_without_logs(directory, database).backup
     assert read_all_backups(directory)[-1].name == good.name
+
+
+@pytest.mark.parametrize(("build", "seconds_after_backup"), [("V3.2.1", 1), ("V3.2.2", -1)])
+def test_harmless_release_or_start_before_all_backups_keeps_none(directory, database, build, seconds_after_backup):
+    database.starts = [(build, back_up(directory, database).seconds + seconds_after_backup)]
+    result = back_up_without_logs(directory, database)
+    assert (len(result.removed), result.warnings) == (1, [])
 
 
 def test_check_mode_says_that_the_backup_of_a_suspect_replica_would_fail(directory, database):

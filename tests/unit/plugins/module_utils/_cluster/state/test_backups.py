@@ -13,6 +13,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec i
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import EXCERPT, PROVED
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import backups
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect_periods import SuspectPeriod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
 
 from tests.support.cluster.factories import NAMES
@@ -105,6 +106,16 @@ def test_partial_backup_does_not_replace_a_full_one_that_is_not_overdue(first, d
     assert f"old{', only 1 database' if where == 'some' else ''}, in {where}" in line
     scheduled = backups.build_backup_state(lease[-1], cronjob(lastSuccessfulTime=format_utc(now - 60)), [], now).last
     assert scheduled and not scheduled.databases
+
+
+@pytest.mark.parametrize(("extent", "warns"), [('{"databases": 1}', True), ("", False)])
+def test_only_a_scheduled_backup_of_all_databases_ends_the_doubt_about_a_manual_one(extent, warns):
+    lease = manifests.build_backup_lease(NAMES, 1000, None, "all", {})
+    schedule = cronjob(lastSuccessfulTime=format_utc(3000))
+    schedule["metadata"]["annotations"] = {EXCERPT: extent}
+    state = backups.build_backup_state(lease, schedule, [], 4000)
+    period = SuspectPeriod(78, "plant.meters", 1, "it was killed", 900, 2000)
+    assert bool(backups.warn_of_forgotten_doubts(state, [period], "kw")) == warns
 
 
 def test_status_shows_a_failed_backup_until_one_succeeds():
