@@ -31,6 +31,7 @@ bugfixes:
   - kaiwudb_restore - ``latest`` is refused for a time series that may have had wrong values during that backup, also after the repair. The message names the last complete backup.
   - Retention keeps a backup from before the start of a node that may have mixed up devices, until a check has read its log. A removal marks the suspect backups.
   - A backup with ``as_of`` that lacks the time series no longer meets ``max_age`` or ``max_verified_age``, and the status does not count it.
+  - kaiwudb_rebuild - ``latest`` no longer means a backup with ``as_of`` that lacks the time series, if an earlier one has them.
   - The gate ``space`` counts the temporary copy of a range, and watches the receivers during the move.
   - When a node was replaced, its new claim could take any free volume of the same class. The claims of new clusters select the cluster's own local volumes.
     For older clusters, the run refuses if that would happen.

@@ -218,7 +218,9 @@ def _choose_backup(task: BackupTask[RebuildOptions], state: Rebuild | None) -> B
         cluster, _slash, name = state.backup.partition("/")
     elif task.options.source and cluster == task.names.name:  # a rehearsal may have left backups of this name
         cluster = f"{cluster}-{task.options.source.read_cluster_id()[:8]}"
-    return choice.read_chosen_backup(task.location, cluster, name, task.warn_at_once, "", task.read_suspect_periods)
+    return choice.read_chosen_backup(
+        task.location, cluster, name, task.warn_at_once, "", task.read_suspect_periods, is_for_rebuild=True
+    )
 
 
 def _open_identity(location: Destination, backup: Backup, options: RebuildOptions) -> Identity | None:

@@ -67,6 +67,8 @@ def read_chosen_backup(
     own_id: str,
     read_periods: ReadPeriods = read_no_periods,
     selected: t.Sequence[str] = (),
+    *,
+    is_for_rebuild: bool = False,
 ) -> Backup:
     """Read a cluster's backup by its name or `latest`. Raise Refusal if it is missing, unfinished or damaged.
 
@@ -76,7 +78,9 @@ def read_chosen_backup(
     finished = [backup for backup in backups if backup.finished]
     if name == LATEST:
         finished = select_backups_of_cluster(finished, cluster, own_id, warn)
-        candidate = _choose_latest_backup(finished, unreadable, warn)
+        if is_for_rebuild:
+            finished = _omit_backups_without_time_series(finished, warn)
+        candidate = _choose_latest_backup(finished, unreadable, warn, is_for_rebuild=is_for_rebuild)
     else:
         candidate = find_backup_by_name_prefix(backups, name)
     if candidate and candidate.finished and (backup := backup_files.read_backup(location, candidate.folder)):
@@ -97,7 +101,19 @@ def read_chosen_backup(
     raise Refusal(f"{location.url} has no backup {name} of {cluster}", Reason.NOT_FOUND, remedy, resumable=False)
 
 
-def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[str, str], warn: Show) -> Summary | None:
+def _omit_backups_without_time_series(finished: list[Summary], warn: Show) -> list[Summary]:
+    """Return the backups without those of a past moment that lack the time series, unless no other has all tables."""
+    others = [backup for backup in finished if not backup.lacks_time_series]
+    if not any(backup.has_whole_databases for backup in others):
+        return finished
+    if finished[0].lacks_time_series:
+        warn(f"backup {finished[0].name} is the newest, but has no time series. So {LATEST} means an earlier one.")
+    return others
+
+
+def _choose_latest_backup(
+    finished: t.Sequence[Summary], unreadable: t.Mapping[str, str], warn: Show, *, is_for_rebuild: bool
+) -> Summary | None:
     """Return the backup that `latest` means. Warn if a newer one is unreadable, or if it has only some databases."""
     if not finished:
         return None
@@ -124,9 +140,10 @@ def _choose_latest_backup(finished: t.Sequence[Summary], unreadable: t.Mapping[s
     full_backup = next(whole, None)
     if latest.is_partial and full_backup:
         content = ", ".join(latest.selected_databases_or_tables) or "relational tables"
+        again = "remove the new cluster, and run again" if is_for_rebuild else "run again"
         warn(
             f"the latest backup has only {content}. To restore the latest full "
-            f"backup ({full_backup.formatted_time}), run again with {user_option_name('backup')}={full_backup.name}."
+            f"backup ({full_backup.formatted_time}), {again} with {user_option_name('backup')}={full_backup.name}."
         )
     return latest
 

@@ -14,6 +14,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import NO_PAST
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect_periods import SuspectPeriod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.drill import Drill
@@ -166,6 +167,22 @@ def test_restore_proposes_no_backup_of_a_suspect_replica(directory, database):
     warnings = []
     choice.read_chosen_backup(directory, "orders", "latest", warnings.append, good.cluster["id"])
     assert warnings[0].endswith(f"backup={good.name}.")
+
+
+@pytest.mark.parametrize(("has_full_backup", "is_for_rebuild"), [(True, True), (True, False), (False, True)])
+def test_only_a_rebuild_prefers_an_earlier_backup_to_one_without_time_series(
+    directory, database, has_full_backup, is_for_rebuild
+):
+    full = back_up(directory, database) if has_full_backup else None
+    past = build_unfinished_backup(directory, 99, TABLE)
+    past.catalogue.left_out["table plant.meters"] = NO_PAST
+    backup_files.finish_backup(directory, past, {TABLE.id: ()})
+    warnings = []
+    chosen = choice.read_chosen_backup(
+        directory, "orders", "latest", warnings.append, "", is_for_rebuild=is_for_rebuild
+    )
+    assert chosen.name == (full if full and is_for_rebuild else past).name
+    assert len(warnings) == has_full_backup
 
 
 @pytest.mark.parametrize("period", [build_period(METERS.id + 100), build_period(METERS.id, 0.0, 1.0)])
