@@ -9,7 +9,7 @@ from tests.support.cluster.runs import failure, refused, run_once
 from tests.support.cluster.series_runs import GATE, accept_values, follow_repair, read_status, repair
 from tests.support.cluster.series_world import SeriesWorld
 
-EVIDENCE = "it alone has 1,000 rows of range 1, and no log tells whether they are right"
+EVIDENCE = "it alone has 1,000 rows of range 1, and its log is"
 
 
 def with_more_rows_on_first_node(clock, release="3.2.2"):
@@ -23,12 +23,15 @@ def list_blamed_nodes(world):
     return [(node["id"], node["answer"]) for node in read_status(world)["replica_check"]["nodes"]]
 
 
-@pytest.mark.parametrize("has_log", [False, True], ids=["unreadable log", "new log"])
-def test_scale_in_stops_and_no_node_is_to_be_replaced(clock, has_log):
+@pytest.mark.parametrize(
+    ("lines", "log"),
+    [(slice(0), "incomplete"), (slice(1, None), "incomplete"), (slice(None), "complete and shows no dangerous crash")],
+    ids=["no log", "new log", "whole log"],
+)
+def test_scale_in_stops_and_no_node_is_to_be_replaced(clock, lines, log):
     world = with_more_rows_on_first_node(clock)
-    if not has_log:
-        world.series_logs[1].run_script = lambda _script: ""
-    with refused(GATE, rf"kw-0 \(node 1\) is suspect for plant.meters: {EVIDENCE}.*Replace no node.*status$"):
+    world.series_logs[1].lines = world.series_logs[1].lines[lines]
+    with refused(GATE, rf"kw-0 \(node 1\) is suspect for plant.meters: {EVIDENCE} {log}.*Replace no node.*status$"):
         run_once(world, options={"replicas": 3, "volumes": "wipe"})
     check = read_status(world)["replica_check"]
     assert (check["answer"], check["replace"], check["restore"]) == ("suspect", None, [])
@@ -39,7 +42,7 @@ def test_scale_in_stops_and_no_node_is_to_be_replaced(clock, has_log):
 
 def test_alert_names_the_node_with_more_rows(clock):
     problems = describe_cluster_problems(read_status(with_more_rows_on_first_node(clock)))
-    assert f"kw-0 has suspect replicas of plant.meters: {EVIDENCE} (docs/en/damaged-replicas.md)" in problems
+    assert f"kw-0 has suspect replicas of plant.meters: {EVIDENCE} complete and shows no dangerous crash" in problems
 
 
 def test_node_that_is_down_confirms_no_rows(clock):

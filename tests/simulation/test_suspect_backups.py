@@ -16,7 +16,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.m
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Reason, TaskError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules import kaiwudb_backup
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import read_suspect_periods
 
 from tests.support.backup.factories import HOUR, TABLE, build_unfinished_backup
@@ -66,9 +66,11 @@ def site(clock, tmp_path):
 
 
 @pytest.mark.parametrize("is_location_given", [False, True])
-@pytest.mark.parametrize("stage", ["unnoticed", "found", "repaired"])
+@pytest.mark.parametrize("stage", ["unnoticed", "stopped", "found", "repaired"])
 def test_rebuild_refuses_the_suspect_backup_of_a_removed_cluster(site, stage, is_location_given):
-    if stage != "unnoticed":
+    if stage == "stopped":
+        assert "were found damaged or suspect" in str(run_once(site.world, SleepTask, state="stopped")["warnings"])
+    if stage in ("found", "repaired"):
         read_status(site.world)
     if stage == "repaired":
         repair(site.world, "kw-0")
@@ -76,9 +78,15 @@ def test_rebuild_refuses_the_suspect_backup_of_a_removed_cluster(site, stage, is
         site.record(site.wrong)
     warnings = site.remove(location=site.directory.url if is_location_given else "")
     assert f"has marked 1 backup of kw in {site.directory.url} as incomplete" in warnings
-    assert "look complete" not in warnings
+    assert "cannot mark" not in warnings
+    assert stage == "stopped" or "cannot read the logs" not in warnings
     with fails_with("damaged", f"backup={site.good.name}"):
         read_chosen_backup(site.directory, "kw", "latest", print, "")
+
+
+def test_removal_warns_if_it_cannot_read_the_log_that_would_show_the_fault(site):
+    site.world.series_logs[1].run_script = lambda _script: ""
+    assert "cannot read the logs of all nodes of kw" in site.remove(location=site.directory.url)
 
 
 def test_check_mode_names_the_marks_and_writes_none(site):
@@ -99,7 +107,7 @@ def test_location_that_cannot_be_written_stops_no_removal(site, monkeypatch):
     monkeypatch.setattr(Directory, "write_file", Mock(side_effect=TaskError("it is read-only", Reason.DESTINATION)))
     warnings = site.remove()
     assert f"cannot be marked in {site.directory.url}: it is read-only" in warnings
-    assert "look complete" in warnings
+    assert "cannot mark" in warnings
 
 
 @pytest.mark.parametrize(

@@ -35,7 +35,9 @@ ALL_TABLES = -1  # instead of the id of a table
 
 # The engine begins a new file after 10 MB, and deletes none.
 _READ_FILES = "cd \"$1/logs\" && export LC_ALL=C && ls TsEngine.*.log | tail -n {files} | xargs grep -ahE '{words}'"
-_EVENT_WORDS = "^E|DeleteTotalRange begin|Snapshot(ForWrite|Success)|WAL Checkpoint|Recover s|getEntityIdByPTag"
+_EVENT_WORDS = (
+    "^E|DeleteTotalRange begin|Snapshot(ForWrite|Success)|WAL Checkpoint|Recover s|getEntityIdByPTag|tsdb/schema] succ"
+)
 # A checkpoint covers what came before its start. It is also logged as complete if it has failed.
 _SELECT_EVENTS = r"""awk '
 /DeleteTotalRange begin|WriteSnapshotSuccess/ { recent = recent $0 "\n" }
@@ -43,12 +45,13 @@ _SELECT_EVENTS = r"""awk '
 /^E.* ts_engine.cpp:[0-9]+ Failed to/ { failed = 1 }
 /WAL Checkpoint Complete/ && !failed { covered = "" }
 /Recover start/ { printf "%s%s%s\n", covered, recent, $0; covered = recent = ""; recovering = 1; split("", seen) }
+/Make directory.* succeeded/ { created = $0 }
 /Recover success/ { recovering = 0; recovered = $0 }
 /getEntityIdByPTag failed, table/ && recovering && !seen[$NF]++ { print }
 /CreateSnapshotForWrite .* succeeded/ { receiving = $0 }
 /^E.* ts_batch_data_worker.cpp:[0-9]+ (WriteBatchData|FinishWrite|NewSequential|Read batch|Invalid batch)/ { print receiving; print }
 /WriteSnapshotSuccess/ { received[copies++ % 200] = $0 }
-END { if (NR) { printf "%s%s", covered, recent; print "End of log"; print recovered; for (n in received) print received[n] } }'"""
+END { if (NR) { printf "%s%s", covered, recent; print "End of log"; print created; print recovered; for (n in received) print received[n] } }'"""
 _END = "End of log\n"
 READ_LAST_CHECKPOINTS = _READ_FILES.format(files=1, words="WAL Checkpoint|Recover start") + " | tail -n 3"
 
@@ -88,6 +91,7 @@ class NodeLog:
     received: tuple[Span, ...] = ()  # the last ranges that have arrived
     needs_checkpoint: bool = False  # whether a range has left since the last one
     recovered_at: float = 0.0  # when the node last ended the replay of its write-ahead log
+    is_complete: bool = False  # whether it begins with the creation of the store
 
 
 @dataclass(frozen=True)
@@ -145,7 +149,8 @@ def parse_events(output: str) -> NodeLog | None:
     latest = [event for _line, event in _parse_lines(summary)]
     received = tuple(event.span for event in latest if event.span.table_id)
     recovered_at = max((event.at for event in latest if not event.span.table_id), default=0.0)
-    return NodeLog(tuple(failed_writes), tuple(risky_starts), received, bool(departed), recovered_at)
+    is_complete = any(event.text.startswith("Make directory") for event in latest)
+    return NodeLog(tuple(failed_writes), tuple(risky_starts), received, bool(departed), recovered_at, is_complete)
 
 
 def parse_transfers(output: str) -> list[Transfer] | None:

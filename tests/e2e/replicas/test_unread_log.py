@@ -87,9 +87,13 @@ def test_restore_finds_the_fault_of_a_dropped_table_in_the_logs_and_doubts_the_o
     assert_latest_is_refused(site, "restore", good, restore_tables=f"{OTHER_TABLE}={OTHER_TABLE}_latest", **location)
 
 
-def test_rebuild_refuses_the_suspect_backup_of_a_removed_cluster(place):
+@pytest.mark.parametrize("is_stopped", [False, True])
+def test_rebuild_refuses_the_suspect_backup_of_a_removed_cluster(place, is_stopped):
     site, location, good, _wrong = back_up_before_and_after_fault(place)
-    assert "has marked 1 backup" in site.must_play("remove", deletion_protection=False, volumes="wipe")
+    if is_stopped:
+        site.must_play("stop")
+    output = site.must_play("remove", deletion_protection=False, volumes="wipe")
+    assert ("has marked 1 backup" in output, "cannot read the logs" in output) == (True, is_stopped)
     assert_latest_is_refused(site, "rebuild", good, **location)
 
 
@@ -102,7 +106,7 @@ def hide_log_of_extra_rows(place):
         pytest.skip("this release does not mix up devices")
     rename_in_store(place, "logs", "hidden")
     has_succeeded, output = site.run(site.build_command("restart"))
-    assert (has_succeeded, "Replace no node before" in output) == (False, True)
+    assert (has_succeeded, "its log is incomplete" in output) == (False, True)
     return site
 
 

@@ -22,6 +22,9 @@ class SeriesLog:
         self.lines.append(f"{level}{moment:%y%m}{moment.day:2} {moment:%H:%M:%S.%f} 11804 {place} {text}\n")
         return self
 
+    def creates_store(self):
+        return self.add("sys_utils.cpp:110", "Make directory [/kaiwudb/data/tsdb/schema] succeeded")
+
     def starts(self, release="3.2.2", tables_with_deleted_devices=()):
         self.add(f"ts_engine.cpp:{_RECOVERY_LINE[release]}", "Recover start.")
         for table in tables_with_deleted_devices:

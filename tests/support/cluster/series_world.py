@@ -37,7 +37,7 @@ class SeriesWorld(LivingWorld):
         self.empty, self.wrong, self.full = set(), set(), set()
         self.rebalances = False
         self.drained_processes = {}  # node -> the uid of its pod
-        self.series_logs = defaultdict(lambda: SeriesLog(clock.time).starts(release))
+        self.series_logs = defaultdict(lambda: SeriesLog(clock.time).creates_store().starts(release))
         created = clock.time() - 3600
         self.started_at = defaultdict(lambda: created)  # by node
         self.uncovered = set()  # nodes that a range has left since their last checkpoint

@@ -27,7 +27,6 @@ from ..._engine.findings import Fault, Finding, join_numerous_findings, merge_fi
 from ..._engine.release_pairs import parse_build
 from ..._engine.replica_counts import Comparison, Layout, SeriesRange, compare_replicas, read_layout
 from ..._engine.series_log import NodeLog
-from ..._engine.suspect_periods import SuspectPeriod
 from ..._kube.errors import KubeError
 from ..state import lost_node, replica_damage, replica_findings
 from ..state.engine_health import EngineHealth
@@ -79,7 +78,7 @@ def check_replicas(
     comparison = _count(ctx, layout, findings, logs, seconds)
     untrusted = replica_findings.list_nodes_that_may_have_extra_rows(observed)
     findings = replica_damage.add_short_replicas(
-        findings, comparison, time.time(), live_nodes=layout.live_nodes, untrusted_nodes=untrusted
+        findings, comparison, time.time(), live_nodes=layout.live_nodes, untrusted_nodes=untrusted, logs=logs
     )
     accepted = sorted(set(logged) - set(unaccepted), key=lambda finding: (finding.since, finding.node))
     of_dropped_tables = [finding for finding in findings if not replica_damage.has_table(layout, finding)]
@@ -99,15 +98,14 @@ def check_replicas_briefly(ctx: Context, health: EngineHealth | None, *, stores_
     return add_stored_findings(ReplicaCheck(), ctx.observed)
 
 
-def find_suspect_periods_briefly(ctx: Context) -> list[SuspectPeriod]:
-    """Return the periods that the journal and the logs show. If the answer might never come, return the stored ones."""
+def check_logs_briefly(ctx: Context, *, stores_findings: bool) -> ReplicaCheck | None:
+    """Read the logs before all nodes stop or go. Return None if the answer might never come."""
     with suppress(KubeError, EngineError, TaskError):
         does_answer = ctx.observed.ready_pods and ctx.refresh_database_nodes().nodes
         health = ctx.read_health() if does_answer else None
         if health and not health.assess_replication(ctx.observed).unavailable:
-            check = check_replicas(ctx, 0, stores_findings=False, is_for_backups=True)
-            return replica_findings.list_suspect_periods(ctx.observed, check.findings, check.ended_findings)
-    return replica_findings.read_stored_periods(ctx.observed)
+            return check_replicas(ctx, 0, stores_findings=stores_findings, is_for_backups=True)
+    return None
 
 
 def check_replicas_once(ctx: Context, seconds: float | None = None) -> ReplicaCheck:

@@ -16,12 +16,16 @@ from ..._backup.storage.bucket import S3_ARGS
 from ..._backup.storage.destination import split_off_backup_folder
 from ..._common.errors import TaskError
 from ..._common.wording import pluralize
+from ..._engine.series_log import may_mix_devices
 from ..._engine.suspect_periods import SuspectPeriod
 from ..context.context import Context
-from ..context.replica_check import find_suspect_periods_briefly
+from ..context.replica_check import check_logs_briefly
 from ..plan.plan import Plan
 from ..spec.options import Options
-from ..state import backups
+from ..state import backups, replica_findings
+from ..state.observed import Observed
+from ..state.releases import find_release_of_image
+from ..state.replica_check import ReplicaCheck
 from .lost_cluster import open_location_briefly
 
 
@@ -30,10 +34,32 @@ def mark_backups_before_removal(ctx: Context, plan: Plan, options: Options) -> P
     observed = ctx.observed
     cronjob = backups.find_schedule_cronjob(observed, ctx.spec)
     state = backups.read_backup_state(ctx.client, ctx.names, cronjob, observed.at.timestamp())
-    last_location, last_folder = split_off_backup_folder(state.last and state.last.where)
-    periods = find_suspect_periods_briefly(ctx) if state.last or options.get("location") else []
-    if not periods:
+    if not (state.last or options.get("location")):
         return plan
+    check = check_logs_briefly(ctx, stores_findings=False)
+    periods = replica_findings.read_stored_periods(ctx.observed)
+    if check is not None:
+        periods = replica_findings.list_suspect_periods(ctx.observed, check.findings, check.ended_findings)
+    if ctx.profile.has_time_series:
+        plan = plan.with_early_warnings(_warn_of_unread_logs(ctx.observed, check))
+    return plan.with_early_warnings(_mark_backups(ctx, state, options, periods) if periods else [])
+
+
+def _warn_of_unread_logs(observed: Observed, check: ReplicaCheck | None) -> list[str]:
+    has_read_all = check is not None and all(node.id in check.logged_nodes for node in observed.member_nodes())
+    if has_read_all or not observed.image or not may_mix_devices(find_release_of_image(observed, observed.image)):
+        return []
+    return [
+        f"this run cannot read the logs of all nodes of {observed.names.name}. If one has crashed since playbook status, "
+        "backup or stop has last read them, later backups may have wrong values of time series, and still look complete."
+    ]
+
+
+def _mark_backups(
+    ctx: Context, state: backups.BackupState, options: Options, periods: t.Sequence[SuspectPeriod]
+) -> list[str]:
+    """Return what was marked, and what could not be."""
+    last_location, last_folder = split_off_backup_folder(state.last and state.last.where)
     keys = {name: options[name] for name in S3_ARGS if name in options}
     given_location, _folder = split_off_backup_folder(options.get("location"))
     warnings = []
@@ -49,7 +75,7 @@ def mark_backups_before_removal(ctx: Context, plan: Plan, options: Options) -> P
             warnings.append(_describe_marks(ctx, location, marked))
     if not any(last_folder in (None, backup.folder) for backup in found):
         warnings += backups.warn_of_forgotten_doubts(state, periods, ctx.spec.name)
-    return plan.with_early_warnings(warnings)
+    return warnings
 
 
 def _mark_backups_at(

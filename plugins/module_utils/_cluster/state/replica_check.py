@@ -139,7 +139,8 @@ def list_tables_of_node(check: ReplicaCheck, node: int) -> list[str]:
 def describe_node(check: ReplicaCheck, observed: Observed, node: int) -> str:
     """Return what is wrong with a node's replicas, as a sentence without its full stop."""
     worst = select_worst_finding(check, node)
-    tables = join_first_few(list(dict.fromkeys([worst.table, *list_tables_of_node(check, node)])), _MOST_NAMED)
+    alike = (finding for finding in check.findings if (finding.node, finding.verdict) == (node, worst.verdict))
+    tables = join_first_few(list(dict.fromkeys(finding.table for finding in alike)), _MOST_NAMED)
     name = f"{find_pod_of_node(observed, node) or 'no pod'} (node {node})"
     return f"{name} is {worst.verdict} for {tables}: {worst.evidence}"
 

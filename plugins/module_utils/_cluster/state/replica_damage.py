@@ -85,6 +85,7 @@ def add_short_replicas(
     *,
     live_nodes: t.AbstractSet[int],
     untrusted_nodes: t.AbstractSet[int],
+    logs: t.Mapping[int, NodeLog],
 ) -> list[Finding]:
     """Return the findings with the short replicas, and without those that have all their rows again.
 
@@ -109,10 +110,10 @@ def add_short_replicas(
         evidence = f"its replica of range {item.id} has {replica.rows:,} of {replica.expected_rows:,} rows"
         new.append(Finding(replica.node, fault, item.table, item.span, now, evidence))
         if is_disputed:
-            evidence = (
-                f"it alone has {replica.expected_rows:,} rows of range {item.id}, "
-                "and no log tells whether they are right (docs/en/damaged-replicas.md)"
-            )
+            # Even a complete log is no proof, because a crash or a full disk can swallow its last lines.
+            has_whole_log = fullest in logs and logs[fullest].is_complete
+            log = "its log is complete and shows no dangerous crash" if has_whole_log else "its log is incomplete"
+            evidence = f"it alone has {replica.expected_rows:,} rows of range {item.id}, and {log}"
             new.append(Finding(fullest, fault, item.table, item.span, now, evidence))
     return merge_findings([finding for finding in findings if not has_caught_up(finding)], new)
 

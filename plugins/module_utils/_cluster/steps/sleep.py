@@ -21,6 +21,7 @@ from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize
 from ..context.context import Context
+from ..context.replica_check import check_logs_briefly
 from ..context.waiting import wait_until_done
 from ..gates import disruption
 from ..gates.gate import UNKNOWN, Gate, mark_waived_gates, select_failed_gates
@@ -32,6 +33,7 @@ from ..state import pods, sleep, verdict
 from ..state.not_serving import find_kube_node_and_problem
 from ..state.observed import Observed
 from ..state.other_database import refuse_other_database
+from ..state.replica_findings import warn_of_stored_findings
 from . import hardening, health
 from .objects import record_image_if_webhook_rewrote_it
 from .part import Part
@@ -76,6 +78,9 @@ def _are_pods_returning_from_killed_stop(observed: Observed) -> bool:
 
 def stop_cluster(ctx: Context, step: RestartStep) -> None:
     """End all pods, and tell the user what the stopped cluster still needs and costs."""
+    check_logs_briefly(ctx, stores_findings=True)  # a removal or a restore could not read them afterwards
+    for warning in warn_of_stored_findings(ctx.observed):
+        ctx.warn(warning)
     hardening.make_rows_durable(ctx)
     scale_to_zero_and_wait(ctx, step.id)
     costs = sleep.describe_costs_of_stopped_cluster(ctx.observed)
