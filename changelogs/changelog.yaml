@@ -853,6 +853,8 @@ releases:
       - A backup or restore could fail if a node died that served a part of its query.
         The query is now repeated.
       - A backup waits only seconds for the estimate of its size.
+      - A backup with ``as_of`` that lacks the time series no longer meets ``max_age``
+        or ``max_verified_age``, and the status does not count it.
       - A cluster whose first ``deploy`` asked for more nodes than Kubernetes can
         place can be scaled in before it is initialised.
       - A failure beside a failed Kubernetes node, a maintenance or a damaged store
@@ -926,6 +928,8 @@ releases:
         the run reads it, and is refused where ignoring it would do harm. Other variables
         of another playbook, such as ``kaiwudb_waves`` for ``upgrade``, get a warning
         if they are typed on the command line.
+      - Retention keeps a backup from before the start of a node that may have mixed
+        up devices, until a check has read its log. A removal marks the suspect backups.
       - The alert of ``status`` fails for a deleted claim, while its pod still has
         the data.
       - The alert of ``status`` fails for a node that keeps crashing, also if it is
@@ -969,6 +973,8 @@ releases:
       - kaiwudb_cluster - a new ``ca_certificate`` without ``ca_key`` changes nothing
         and gets a warning. Without the key, a run no longer returns to the CA that
         the collection had created earlier.
+      - kaiwudb_rebuild - ``latest`` no longer means a backup with ``as_of`` that
+        lacks the time series, if an earlier one has them.
       - kaiwudb_restore - ``latest`` is refused for a time series that may have had
         wrong values during that backup, also after the repair. The message names
         the last complete backup.
@@ -1059,4 +1065,4 @@ releases:
     - 1.6.0-values.yml
     - 1.6.0-variables.yml
     - 1.6.0.yml
-    release_date: '2027-01-05'
+    release_date: '2027-01-08'
