@@ -88,7 +88,7 @@ class NodeLog:
 
     failed_writes: tuple[Event, ...] = ()  # each with the range that was being received
     risky_starts: tuple[Event, ...] = ()  # each with the table whose devices were gone
-    received: tuple[Span, ...] = ()  # the last ranges that have arrived
+    received: tuple[Event, ...] = ()  # the last ranges that have arrived
     needs_checkpoint: bool = False  # whether a range has left since the last one
     recovered_at: float = 0.0  # when the node last ended the replay of its write-ahead log
     is_complete: bool = False  # whether it begins with the creation of the store
@@ -147,7 +147,7 @@ def parse_events(output: str) -> NodeLog | None:
         else:
             failed_writes.append(Event(event.at, event.text.partition(",")[0], receiving))
     latest = [event for _line, event in _parse_lines(summary)]
-    received = tuple(event.span for event in latest if event.span.table_id)
+    received = tuple(event for event in latest if event.span.table_id)
     recovered_at = max((event.at for event in latest if not event.span.table_id), default=0.0)
     is_complete = any(event.text.startswith("Make directory") for event in latest)
     return NodeLog(tuple(failed_writes), tuple(risky_starts), received, bool(departed), recovered_at, is_complete)

@@ -29,6 +29,7 @@ ROWS = 1_000_000
 COPY_BYTES = 1_500_000
 LAST_CHECK_SECONDS = 15  # a fault that comes so late in a run may come after its last check
 MOST_ATTEMPTS = 8
+LOST_WRITE = "may have lost the last write"  # on KWDB 3.2.1, in all replicas of a range
 
 
 class Operator:
@@ -59,6 +60,8 @@ class Operator:
                 ended = time.time()
         self.site.await_calm()
         outcome = "succeeded" if has_succeeded else f"stopped: {summarize_failure(output)}"
+        if has_succeeded and LOST_WRITE in output:
+            self._correct_values()
         if has_succeeded and self.site.readings.find_wrong_devices():
             assert fault and fault.ended > ended - LAST_CHECK_SECONDS, "a run has succeeded over a damaged replica"
             outcome += f" before the fault ended; {self.look_at_status()}"
@@ -77,10 +80,16 @@ class Operator:
         wrong = self.site.readings.find_wrong_devices()
         _has_succeeded, output = self.site.run(self.site.build_command("status", alert=True))
         command = find_printed_repair(output)
-        assert command or not wrong, f"the status does not report the wrong values of devices {wrong}"
         if command:
             self._repair(command)
-        return f"status: {summarize_failure(output) if command else 'no finding'}; {len(wrong)} devices wrong"
+            finding = summarize_failure(output)
+        elif LOST_WRITE in output:
+            self._correct_values()
+            finding = LOST_WRITE
+        else:
+            assert not wrong, f"the status does not report the wrong values of devices {wrong}"
+            finding = "no finding"
+        return f"status: {finding}; {len(wrong)} devices wrong"
 
     def _repair(self, command):
         for _attempt in range(MOST_ATTEMPTS):
@@ -94,7 +103,7 @@ class Operator:
         pytest.fail("the repairs do not end")
 
     def _correct_values(self):
-        """Do what the manual says for a range whose suspect replica the database has copied over all others."""
+        """Do what the manual says for a range whose bad replica the database has copied over all others."""
         self.site.readings.send_again(self.nemesis.first_hit - 120)
         self.site.accept_values()
         self._record("no sound replica", None, "the devices sent their rows again")

@@ -45,7 +45,7 @@ def test_node_that_cannot_write_a_received_range_has_an_empty_replica(kwbase, tm
             return series_log.parse_events(run_script(cluster, node, series_log.build_events_script(2)))
 
         assert {event.span for event in read_log(4).failed_writes} == {span}
-        assert read_log(4).received[-1] == span
+        assert read_log(4).received[-1].span == span
         cluster.sql("set cluster setting ts.wal.checkpoint_interval = '1s'")
         until("the leaving node has written a checkpoint", lambda: not read_log(3).needs_checkpoint)
         last_checkpoints = series_log.READ_LAST_CHECKPOINTS

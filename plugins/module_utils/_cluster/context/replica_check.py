@@ -30,6 +30,7 @@ from ..._engine.series_log import NodeLog
 from ..._kube.errors import KubeError
 from ..state import lost_node, replica_damage, replica_findings
 from ..state.engine_health import EngineHealth
+from ..state.lost_writes import list_gaps_of_lost_writes
 from ..state.observed import Observed
 from ..state.pods import container_start_time, is_pod_ready, may_database_be_running, restart_count_of
 from ..state.replica_check import Coverage, NodeRisk, ReplicaCheck, add_stored_findings
@@ -84,7 +85,8 @@ def check_replicas(
     of_dropped_tables = [finding for finding in findings if not replica_damage.has_table(layout, finding)]
     findings = join_numerous_findings(replica_damage.select_findings_in_force(findings, observed, layout))
     check = _build_check(observed, layout, findings, comparison, logs)
-    check = replace(check, ended_findings=(*accepted, *of_dropped_tables))
+    gaps = (*check.gaps, *list_gaps_of_lost_writes(observed, ctx.spec.durability, layout, logs))
+    check = replace(check, gaps=gaps, ended_findings=(*accepted, *of_dropped_tables))
     if stores_findings:
         _store_findings(ctx, check, notes_starts=bool(ctx.spec.backup_schedule) and not is_repeated)
     return check
@@ -197,7 +199,7 @@ def _count(
 ) -> Comparison:
     # A range and the log name the end of a table's last span differently.
     found = {(finding.span.table_id, finding.span.first) for finding in findings}
-    received = {(span.table_id, span.first) for log in logs.values() for span in log.received}
+    received = {(event.span.table_id, event.span.first) for log in logs.values() for event in log.received}
     short = {finding.span for finding in findings if finding.fault is Fault.SHORT}
     mixed_up = [finding for finding in findings if finding.may_have_wrong_values]
     # Others come in random order, so that no range is left out by every check.

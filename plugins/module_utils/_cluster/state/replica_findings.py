@@ -36,9 +36,13 @@ def omit_accepted_findings(observed: Observed, findings: t.Iterable[Finding]) ->
     return omit_accepted(findings, _read_configmap(observed), observed.at.timestamp())
 
 
+def read_accepted_time(observed: Observed) -> float:
+    return read_time_of_acceptance(_read_configmap(observed), observed.at.timestamp())
+
+
 def list_nodes_that_may_have_extra_rows(observed: Observed) -> set[int]:
     """Return the nodes whose release can mix up devices at a start, unless a user has accepted their values since."""
-    accepted = read_time_of_acceptance(_read_configmap(observed), observed.at.timestamp())
+    accepted = read_accepted_time(observed)
     return {
         node.id
         for node in observed.nodes or ()

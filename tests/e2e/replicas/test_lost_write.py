@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""On KWDB 3.2.1: a killed node loses its last write, and the database copies its replica over all others."""
+
+import time
+from datetime import datetime, timezone
+
+import pytest
+
+from tests.e2e.replicas.cluster import NAME, Site
+from tests.e2e.replicas.wrong_values import kill_and_await_restart
+from tests.support.kind.kindlab import IMAGE, KWBASE, temporary_place, until
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("series"),
+    pytest.mark.part("replicas-faults"),
+    pytest.mark.needs("docker", "real"),
+]
+
+
+@pytest.fixture
+def place(tmp_path):
+    with temporary_place(tmp_path) as own:
+        yield own
+
+
+def copy_replicas_of_first_node(site):
+    """Move the replicas of the second and third node to the last two. Drained nodes send no copies."""
+    readings = site.readings
+    nodes = {pod: node for node, pod in site.list_pods_by_node().items()}
+    second, third, fourth, fifth = (nodes[f"{NAME}-{ordinal}"] for ordinal in range(1, 5))
+    for pod in (f"{NAME}-1", f"{NAME}-2"):
+        readings.execute("SELECT count(lease_holder) FROM kwdb_internal.ranges")
+        site.place.exec(pod, *KWBASE, "node", "drain", "--insecure", check=False)
+    for number in readings.read_placement():
+        for old, new in ((second, fourth), (third, fifth)):
+            if old in readings.read_placement()[number][0]:
+                readings.execute(f"SELECT relocate_range({number}, {old}, {new})")
+    for pod in (f"{NAME}-1", f"{NAME}-2"):
+        site.place.kubectl("delete", "pod", pod, "--grace-period=20")
+    until("all pods are ready", lambda: site.place.ready(NAME, 5), 300, 1)
+
+
+def test_equal_counts_are_no_proof_if_all_replicas_come_from_a_crashed_node(place):
+    site = Site(place, IMAGE, seed=1)
+    readings = site.readings
+    readings.write_history(10_000)
+    readings.execute("SET CLUSTER SETTING kv.allocator.ts_consider_rebalance.enabled = false")
+    site.must_play("scale", replicas=5)
+    began = time.time()
+    readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
+    kill_and_await_restart(site, f"{NAME}-0")
+    if site.check_replicas()["answer"] != "damaged":
+        pytest.skip("this release does not lose its last write")
+
+    copy_replicas_of_first_node(site)
+    check = site.check_replicas()
+    assert (check["answer"], check["rows"] < readings.count) == ("unknown", True)
+    assert "may have lost the last write in all replicas" in check["gaps"][-1]
+
+    readings.send_again(began)
+    site.accept_values()
+    assert (site.check_replicas()["answer"], readings.find_wrong_devices()) == ("equal", [])
