@@ -27,19 +27,16 @@ def place(tmp_path):
 
 def copy_replicas_of_first_node(site):
     """Move the replicas of the second and third node to the last two. Drained nodes send no copies."""
-    readings = site.readings
-    nodes = {pod: node for node, pod in site.list_pods_by_node().items()}
-    second, third, fourth, fifth = (nodes[f"{NAME}-{ordinal}"] for ordinal in range(1, 5))
-    for pod in (f"{NAME}-1", f"{NAME}-2"):
-        readings.execute("SELECT count(lease_holder) FROM kwdb_internal.ranges")
+    leaving = {node: pod for node, pod in site.list_pods_by_node().items() if pod in (f"{NAME}-1", f"{NAME}-2")}
+    for pod in leaving.values():
+        site.readings.execute("SELECT count(lease_holder) FROM kwdb_internal.ranges")
         site.place.exec(pod, *KWBASE, "node", "drain", "--insecure", check=False)
-    for number in readings.read_placement():
-        for old, new in ((second, fourth), (third, fifth)):
-            if old in readings.read_placement()[number][0]:
-                readings.execute(f"SELECT relocate_range({number}, {old}, {new})")
-    for pod in (f"{NAME}-1", f"{NAME}-2"):
-        site.place.kubectl("delete", "pod", pod, "--grace-period=20")
-    until("all pods are ready", lambda: site.place.ready(NAME, 5), 300, 1)
+    site.place.exec(f"{NAME}-0", *KWBASE, "node", "decommission", *map(str, leaving), "--wait=none", "--insecure")
+
+    def have_left():
+        return not any(nodes & leaving.keys() for nodes, _learners in site.readings.read_placement().values())
+
+    until("the replicas have moved", have_left, 300, 1)
 
 
 def test_equal_counts_are_no_proof_if_all_replicas_come_from_a_crashed_node(place):
