@@ -350,6 +350,10 @@ replica_check:
       description: What could not be checked, and why.
       type: list
       elements: str
+    crashes:
+      description: The times of crashes that may have lost the last write in all replicas of a range. They stay until the values are accepted.
+      type: list
+      elements: str
     nodes:
       description:
         - The nodes with damaged or suspect replicas, each with C(id), C(pod), C(answer), C(tables) and C(evidence).

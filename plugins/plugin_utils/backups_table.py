@@ -8,7 +8,7 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ..module_utils._backup.format.summary import DOUBTFUL_VALUES
+from ..module_utils._backup.format.summary import DOUBTFUL_ROWS, DOUBTFUL_VALUES
 from ..module_utils._backup.schema.catalogue import NO_PAST
 from ..module_utils._common.quantities import format_bytes
 from ..module_utils._common.tables import format_table
@@ -71,9 +71,14 @@ def _format_restrictions(backup: BackupFacts) -> str:
 
 
 def _format_faults(faults: t.Sequence[str]) -> str:
-    suspect = [name.removeprefix(DOUBTFUL_VALUES) for name in faults if name.startswith(DOUBTFUL_VALUES)]
-    lacking = [name for name in faults if not name.startswith(DOUBTFUL_VALUES)]
-    clauses = {"may lack": lacking, "may have wrong values of": suspect}
+    def select(prefix: str) -> list[str]:
+        return [name.removeprefix(prefix) for name in faults if name.startswith(prefix)]
+
+    clauses = {
+        "may lack": [name for name in faults if not name.startswith((DOUBTFUL_ROWS, DOUBTFUL_VALUES))],
+        "may have missing or wrong rows of": select(DOUBTFUL_ROWS),
+        "may have wrong values of": select(DOUBTFUL_VALUES),
+    }
     return "; ".join(f"{words} {join_first_few(names, 5)}" for words, names in clauses.items() if names)
 
 

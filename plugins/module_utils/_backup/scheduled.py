@@ -27,8 +27,6 @@ from .._common.errors import Reason, TaskError
 from .._common.log import is_switch_set, send_log_to, suppress
 from .._common.text_files import decode_text
 from .._common.wording import OPTION_VARIABLES
-from .._engine.checked_starts import read_checked_time
-from .._engine.suspect_periods import list_periods
 from .._kube.client import Client
 from .._sql.direct import Address
 from .._sql.login import open_logged_in_session
@@ -172,8 +170,7 @@ def _open_location(settings: t.Mapping[str, t.Any]) -> tuple[BackupOptions, Dest
 
 def _read_findings() -> LogCheck:
     """Return what checks of replicas have stored. This pod cannot read the nodes' logs."""
-    entries = _read_mounted_files(JOURNAL)
-    return LogCheck(list_periods(entries, time.time()), read_checked_time(entries))
+    return LogCheck.from_entries(_read_mounted_files(JOURNAL))
 
 
 def _read_mounted_secrets() -> identity_secrets.Secrets:

@@ -46,6 +46,8 @@ def render_finding(finding: Finding) -> Concern:
     figures = dict(finding.facts)
     if isinstance(tables := figures.get("tables"), list):
         figures["tables"] = ", ".join(tables[:MAX_NAMED_TABLES]) + (" …" if tables[MAX_NAMED_TABLES:] else "")
+    if finding.kind is FindingKind.LOST_WRITE:
+        figures["crashes"] = ", ".join(figures["crashes"])
     if finding.kind is FindingKind.DRIFT:
         figures["steps"] = ", ".join(figures["steps"])
     sentence = build_sentence(str(finding.kind), **figures)

@@ -21,7 +21,6 @@ from .._common.errors import TaskError
 from .._common.log import suppress
 from .._common.types import Object
 from .._common.wording import join_first_few
-from .._engine.checked_starts import read_checked_time
 from .._engine.suspect_periods import SuspectPeriod, list_periods
 from .._kube.client import Client
 from .._kube.errors import KubeError, fallback_if_forbidden
@@ -40,7 +39,7 @@ def check_logs(client: Client, names: Names, call: ModuleCall) -> LogCheck:
             return _check_logs_of_nodes(ctx)
     except KubeError as error:
         configmap = fallback_if_forbidden(lambda: client.get("ConfigMap", names.journal, names.namespace), None)
-        stored = LogCheck(list_stored_periods(configmap), read_checked_time((configmap or {}).get("data") or {}))
+        stored = LogCheck.from_entries((configmap or {}).get("data") or {})
         return _without_logs(names, stored, str(error))
 
 
@@ -70,12 +69,12 @@ def _check_logs_of_nodes(ctx: Context) -> LogCheck:
     observed = ctx.refresh_database_nodes()
     check = check_replicas(ctx, 0, is_for_backups=True)
     periods = list_suspect_periods(ctx.observed, check.findings, check.ended_findings)
-    incomplete = LogCheck(periods, read_time_of_checked_starts(ctx.observed))
+    incomplete = LogCheck(periods, read_time_of_checked_starts(ctx.observed), crashes=check.crashes)
     if observed.nodes is None:
         return _without_logs(ctx.names, incomplete, observed.engine_silence)
     unread = [node for node in observed.member_nodes() if node.id not in check.logged_nodes]
     if not unread:
-        return LogCheck(periods)
+        return LogCheck(periods, crashes=check.crashes)
     pods = join_first_few([find_pod_of_node(observed, node.id) or f"node {node.id}" for node in unread], 5)
     warning = (
         f"{ctx.names.name}: this backup could not read the log of {pods} (logs/TsEngine.*.log in its store), {_RISK}"

@@ -16,13 +16,14 @@ from tests.support.kind.kindlab import Process, is_ready, on_node, until, worker
 
 NAME = "plant"
 DISK_SIZE = "3G"
+LOST_WRITE = "may lack the last rows"  # on KWDB 3.2.1, in all replicas of a range
 _LONGEST_RUN = 2400  # seconds
 
 
 class Site:
     """The cluster, and the readings in it."""
 
-    def __init__(self, place, image, seed):
+    def __init__(self, place, image, seed, **options):
         self.place = place
         self.options = place.defaults | {
             "image": image,
@@ -32,6 +33,7 @@ class Site:
             "durability": "sync",
             "confirm": NAME,
             "databases": [{"name": NAME, "engine": "time_series"}],
+            **options,
         }
         self.excused_claims = set()  # by uid
         self.client = Client({"kubeconfig": str(place.kubeconfig)})
@@ -83,11 +85,12 @@ class Site:
         return claim and claim["metadata"]["uid"]
 
     def await_calm(self):
-        """Wait until all pods are ready or excused, and each range of a time series has at least three replicas."""
+        """Wait until all pods are ready or excused, and each range of a time series has its replicas."""
+        copies = min(3, self.options.get("replicas", 3))
 
         def is_calm():
             ranges = self.readings.read_placement().values()
-            is_whole = all(len(nodes) >= 3 and not learners for nodes, learners in ranges)
+            is_whole = all(len(nodes) >= copies and not learners for nodes, learners in ranges)
             unready = (name for name, pod in self.place.pods(NAME).items() if not is_ready(pod))
             return is_whole and all(self._read_claim_uid(pod) in self.excused_claims for pod in unready)
 

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""On KWDB 3.2.1: a killed node loses its last write, and the database copies its replica over all others."""
+"""On KWDB 3.2.1: a killed node loses its last write, and no other replica has these rows."""
 
 import time
 from datetime import datetime, timezone
 
 import pytest
 
-from tests.e2e.replicas.cluster import NAME, Site
+from tests.e2e.replicas.cluster import LOST_WRITE, NAME, Site
+from tests.e2e.replicas.readings import TABLE
 from tests.e2e.replicas.wrong_values import kill_and_await_restart
 from tests.support.kind.kindlab import IMAGE, KWBASE, temporary_place, until
 
@@ -54,8 +55,31 @@ def test_equal_counts_are_no_proof_if_all_replicas_come_from_a_crashed_node(plac
     copy_replicas_of_first_node(site)
     check = site.check_replicas()
     assert (check["answer"], check["rows"] < readings.count) == ("unknown", True)
-    assert "may have lost the last write in all replicas" in check["gaps"][-1]
+    assert check["crashes"]
 
     readings.send_again(began)
     site.accept_values()
+    assert (site.check_replicas()["answer"], readings.find_wrong_devices()) == ("equal", [])
+
+
+def test_backup_and_alert_know_of_a_lost_write_after_a_restart(place, tmp_path):
+    site = Site(place, IMAGE, seed=1, replicas=1, single_node=True)
+    readings = site.readings
+    backup = {"backup_location": tmp_path / "backups", "backup_keep": 1}
+    began = time.time()
+    readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
+    site.must_play("backup", **backup)
+    readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
+    kill_and_await_restart(site, f"{NAME}-0")
+    if readings.execute(f"SELECT count(*) FROM {TABLE}")[0][0] == readings.count:
+        pytest.skip("this release does not lose its last write")
+
+    assert LOST_WRITE in site.must_play("restart")
+    assert "stays, because it may have rows" in site.must_play("backup", **backup)
+    has_succeeded, output = site.run(site.build_command("status", alert=True))
+    assert (has_succeeded, LOST_WRITE in output) == (False, True)
+
+    readings.send_again(began)
+    site.accept_values()
+    assert "deleted 2 older backups" in site.must_play("backup", **backup)
     assert (site.check_replicas()["answer"], readings.find_wrong_devices()) == ("equal", [])

@@ -13,7 +13,7 @@ import time
 
 import pytest
 
-from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair, playbook_of, small_disks
+from tests.e2e.replicas.cluster import LOST_WRITE, NAME, Site, find_printed_repair, playbook_of, small_disks
 from tests.e2e.replicas.nemesis import AWAY, FULL_DISK, KILL, RECEIVER, SENDER, Fault, Nemesis
 from tests.support.background import repeating
 from tests.support.kind.kindlab import IMAGE, temporary_place, until
@@ -29,7 +29,6 @@ ROWS = 1_000_000
 COPY_BYTES = 1_500_000
 LAST_CHECK_SECONDS = 15  # a fault that comes so late in a run may come after its last check
 MOST_ATTEMPTS = 8
-LOST_WRITE = "may have lost the last write"  # on KWDB 3.2.1, in all replicas of a range
 
 
 class Operator:

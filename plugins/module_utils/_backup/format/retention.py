@@ -50,6 +50,7 @@ def remove_old_backups(
     check_mode: bool = False,
     only_steps: bool = False,
     unchecked_starts: t.Sequence[float] = (),
+    crashes: t.Sequence[float] = (),
     suspect_periods: t.Sequence[SuspectPeriod] = (),
 ) -> list[str]:
     """Remove a cluster's backups that exceed `keep_count` or `keep_seconds`. Say which, and return their names.
@@ -62,6 +63,7 @@ def remove_old_backups(
         check_mode: Only name those that would go if `new_backup` were complete.
         only_steps: Remove nothing but the steps that have led to `new_backup`.
         unchecked_starts: Unix times since which values may be wrong. Backups from before them stay.
+        crashes: Unix times at which the last write may have been lost. Backups from before them stay too.
         suspect_periods: Of the cluster. Backups from these times count as having faults.
     """
     removed = []
@@ -75,6 +77,7 @@ def remove_old_backups(
         if unreadable:
             warn(join_first_few(list(unreadable.values()), _MOST_EXPLAINED_BACKUPS, " "))
         before_starts = _select_backups_before_starts(backups, new, unchecked_starts)
+        before_crashes = _select_backups_before_starts(backups, new, crashes)
         for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds):
             if only_steps and not (backup.finished and backup.reaches):
                 continue
@@ -83,6 +86,9 @@ def remove_old_backups(
                     f"backup {backup.name} stays, because a node has started at {format_utc(start)}, and later backups "
                     "may have wrong values of time series. That ends when playbook status has read all nodes' logs."
                 )
+                continue
+            if crash := before_crashes.get(backup.folder):
+                warn(f"backup {backup.name} stays, because it may have rows that a crash at {format_utc(crash)} lost.")
                 continue
             if _is_protected(destination, backup):
                 warn(f"backup {backup.name} stays for up to a week, because of an unfinished restore or a rollback.")

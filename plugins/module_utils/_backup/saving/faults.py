@@ -9,14 +9,16 @@ from __future__ import annotations
 
 import math
 import random
+import time
 import typing as t
 from contextlib import contextmanager
 
 from ..._common.errors import Reason, TaskError
 from ..._common.wording import join_first_few
-from ..._engine.checked_starts import query_unchecked_starts
+from ..._engine.checked_starts import query_unchecked_starts, read_checked_time
+from ..._engine.doubtful_crashes import read_crashes
 from ..._engine.replica_counts import SeriesRange, compare_replicas, read_layout
-from ..._engine.suspect_periods import SuspectPeriod
+from ..._engine.suspect_periods import SuspectPeriod, list_periods
 from ..format.backup_files import Backup
 from ..format.summary import DOUBTFUL_ROWS, SHORT_REPLICA, UNREADABLE, Summary
 from ..reconnecting_session import REFUSAL_REASONS, OpenSession, RetryingSession
@@ -37,6 +39,13 @@ class LogCheck(t.NamedTuple):
     periods: t.Sequence[SuspectPeriod] = ()
     checked_time: float = math.inf  # if a log was not read: the Unix time before which all starts have been checked
     warnings: t.Sequence[str] = ()
+    crashes: t.Sequence[float] = ()  # Unix times before which the last write may be lost
+
+    @classmethod
+    def from_entries(cls, entries: t.Mapping[str, str]) -> LogCheck:
+        """Return what checks have stored in the journal's ConfigMap."""
+        now = time.time()
+        return cls(list_periods(entries, now), read_checked_time(entries), crashes=read_crashes(entries, now))
 
 
 class UnreadableTableError(TaskError):

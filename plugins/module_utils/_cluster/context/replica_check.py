@@ -30,7 +30,7 @@ from ..._engine.series_log import NodeLog
 from ..._kube.errors import KubeError
 from ..state import lost_node, replica_damage, replica_findings
 from ..state.engine_health import EngineHealth
-from ..state.lost_writes import list_gaps_of_lost_writes
+from ..state.lost_writes import find_lossy_crashes, list_doubtful_crashes
 from ..state.observed import Observed
 from ..state.pods import container_start_time, is_pod_ready, may_database_be_running, restart_count_of
 from ..state.replica_check import Coverage, NodeRisk, ReplicaCheck, add_stored_findings
@@ -85,8 +85,8 @@ def check_replicas(
     of_dropped_tables = [finding for finding in findings if not replica_damage.has_table(layout, finding)]
     findings = join_numerous_findings(replica_damage.select_findings_in_force(findings, observed, layout))
     check = _build_check(observed, layout, findings, comparison, logs)
-    gaps = (*check.gaps, *list_gaps_of_lost_writes(observed, ctx.spec.durability, layout, logs))
-    check = replace(check, gaps=gaps, ended_findings=(*accepted, *of_dropped_tables))
+    crashes = list_doubtful_crashes(observed, ctx.spec.durability, layout, logs)
+    check = replace(check, crashes=tuple(crashes), ended_findings=(*accepted, *of_dropped_tables))
     if stores_findings:
         _store_findings(ctx, check, notes_starts=bool(ctx.spec.backup_schedule) and not is_repeated)
     return check
@@ -108,6 +108,12 @@ def check_logs_briefly(ctx: Context, *, stores_findings: bool) -> ReplicaCheck |
         if health and not health.assess_replication(ctx.observed).unavailable:
             return check_replicas(ctx, 0, stores_findings=stores_findings, is_for_backups=True)
     return None
+
+
+def store_doubtful_crashes(ctx: Context) -> None:
+    """Check the logs if a pod knows of a crash that may have lost a write. Call this before pods are deleted."""
+    if ctx.profile.has_time_series and find_lossy_crashes(ctx.observed, ctx.spec.durability):
+        check_logs_briefly(ctx, stores_findings=True)
 
 
 def check_replicas_once(ctx: Context, seconds: float | None = None) -> ReplicaCheck:
@@ -232,6 +238,7 @@ def _store_findings(ctx: Context, check: ReplicaCheck, *, notes_starts: bool) ->
     configmaps = ctx.observed.objects["ConfigMap"]
     lasting = replica_damage.omit_disputed(check.findings)
     entries = replica_findings.build_changed_entries(ctx.observed, lasting, check.ended_findings)
+    entries.update(replica_findings.build_entry_of_crashes(ctx.observed, check.crashes))
     if notes_starts:
         entries.update(replica_findings.build_entry_of_checked_starts(ctx.observed, check.logged_nodes))
     if not entries or ctx.call.check or names.journal not in configmaps:

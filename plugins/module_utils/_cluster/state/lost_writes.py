@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the ranges whose equal counts prove nothing, because all their replicas may lack the same write. Pure.
+"""Finds the crashes after which equal counts prove nothing, because all replicas may lack the same write. Pure.
 
 With durability `sync`, a crashed node of an early release loses its last write. Counts show that only while the range
 has a replica that has neither crashed nor been copied since.
@@ -10,26 +10,23 @@ from __future__ import annotations
 
 import typing as t
 
-from ..._common.times import format_utc
-from ..._common.wording import pluralize
+from ..._common.times import to_unix_time
 from ..._engine.durability import SAFE_AT_LEVEL_1, Mode
 from ..._engine.release_pairs import parse_build
 from ..._engine.replica_counts import Layout, SeriesRange
 from ..._engine.series_log import NodeLog
 from .observed import Observed
-from .pods import container_start_time, restart_count_of
+from .pods import container_start_time, last_container_end_time, restart_count_of
 from .power_failure import resolve_mode
-from .replica_findings import read_accepted_time
+from .replica_findings import read_accepted_time, read_stored_crashes
 
 
-def list_gaps_of_lost_writes(
+def list_doubtful_crashes(
     observed: Observed, durability: str | None, layout: Layout, logs: t.Mapping[int, NodeLog]
-) -> list[str]:
-    """Return what a check of replicas cannot tell for this reason; [] if there is no such range."""
-    restarts = _find_restarts(observed) if resolve_mode(durability, observed.journal) is Mode.SYNC else {}
-    if not restarts:
-        return []
-    since = min(restarts.values())
+) -> list[float]:
+    """Return the Unix times of such crashes, with those that earlier checks have stored, the oldest first."""
+    crashes = find_lossy_crashes(observed, durability)
+    since = min(crashes.values(), default=float("inf"))
     copies = {
         (node, event.span.table_id, event.span.first)
         for node, log in logs.items()
@@ -38,25 +35,22 @@ def list_gaps_of_lost_writes(
     }
 
     def may_lack_write(item: SeriesRange) -> bool:
-        return all(node in restarts or (node, item.span.table_id, item.span.first) in copies for node in item.nodes)
+        return all(node in crashes or (node, item.span.table_id, item.span.first) in copies for node in item.nodes)
 
-    count = sum(map(may_lack_write, layout.ranges))
-    if not count:
-        return []
-    return [
-        f"a crash before {format_utc(since)} may have lost the last write in all replicas of "
-        f"{pluralize(count, 'range')} (docs/en/known-issues.md)"
-    ]
+    new = crashes.values() if any(map(may_lack_write, layout.ranges)) else ()
+    return sorted({*read_stored_crashes(observed), *new})
 
 
-def _find_restarts(observed: Observed) -> dict[int, float]:
-    """Return when each node of such a release has started after a crash, unless a user has accepted its values since."""
+def find_lossy_crashes(observed: Observed, durability: str | None) -> dict[int, float]:
+    """Return when each running node that loses its last write has last crashed, unless a user has accepted that."""
+    if resolve_mode(durability, observed.journal) is not Mode.SYNC:
+        return {}
     accepted = read_accepted_time(observed)
-    restarts = {}
+    crashes = {}
     for name, pod in observed.pods.items():
         node = observed.database_node_of(name)
         release = parse_build(node.build) if node else None
-        start = container_start_time(pod) or 0.0
-        if node and release and release < SAFE_AT_LEVEL_1 and restart_count_of(pod) and start > accepted:
-            restarts[node.id] = start
-    return restarts
+        start = container_start_time(pod)
+        if node and release and release < SAFE_AT_LEVEL_1 and start and restart_count_of(pod):
+            crashes[node.id] = to_unix_time(last_container_end_time(pod)) or start
+    return {node: crash for node, crash in crashes.items() if crash > accepted}

@@ -13,7 +13,7 @@ from ..._common.types import StrEnum
 from ..._common.wording import join_first_few, pluralize
 from ..._engine.findings import ALL_SERIES, Fault, Finding, merge_findings
 from .observed import Observed
-from .replica_findings import find_pod_of_node, read_stored_findings
+from .replica_findings import find_pod_of_node, read_stored_crashes, read_stored_findings
 
 _MOST_NAMED = 3
 _MOST_RESTORED_SINGLY = 20
@@ -58,9 +58,10 @@ class ReplicaCheck:
     tables_without_sound_replica: tuple[str, ...] = ()
     logged_nodes: tuple[int, ...] = ()  # those whose log was read
     ended_findings: tuple[Finding, ...] = ()  # accepted, or of dropped tables; they matter only for backups
+    crashes: tuple[float, ...] = ()  # Unix times before which all replicas may lack the last write
 
     def __bool__(self) -> bool:
-        return bool(self.coverage.ranges or self.findings or self.gaps)
+        return bool(self.coverage.ranges or self.findings or self.gaps or self.crashes)
 
     @property
     def answer(self) -> Answer:
@@ -68,7 +69,7 @@ class ReplicaCheck:
             return Answer.DAMAGED
         if self.findings:
             return Answer.SUSPECT
-        return Answer.UNKNOWN if self.gaps else Answer.EQUAL
+        return Answer.UNKNOWN if self.gaps or self.crashes else Answer.EQUAL
 
     @property
     def nodes(self) -> list[int]:
@@ -102,6 +103,7 @@ class ReplicaCheck:
             tuple(stored["tables_without_sound_replica"]),
             tuple(stored["logged_nodes"]),
             tuple(map(Finding.from_dict, stored["ended_findings"])),
+            tuple(stored["crashes"]),
         )
 
 
@@ -109,7 +111,8 @@ def add_stored_findings(check: ReplicaCheck, observed: Observed) -> ReplicaCheck
     """Return an earlier or empty check with what other checks have found, and without the nodes that have left."""
     gone = {node.id for node in observed.nodes or () if node.is_decommissioning and not node.is_live}
     findings = merge_findings(check.findings, read_stored_findings(observed))
-    return replace(check, findings=tuple(finding for finding in findings if finding.node not in gone))
+    remaining = tuple(finding for finding in findings if finding.node not in gone)
+    return replace(check, findings=remaining, crashes=tuple(sorted({*check.crashes, *read_stored_crashes(observed)})))
 
 
 def describe_coverage(check: ReplicaCheck) -> str:
@@ -118,10 +121,10 @@ def describe_coverage(check: ReplicaCheck) -> str:
     logs = f"the log{'s' * (coverage.logs != 1)} of {pluralize(coverage.logs, 'node')}"
     share = "all" if coverage.compared == coverage.ranges else f"{coverage.compared:,} of"
     ranges = f"{share} {coverage.ranges:,} range{'s' * (coverage.ranges != 1)}"
+    if (check.findings or check.crashes) and not coverage.ranges:
+        return "found by an earlier check"
     if check.findings:
-        return (
-            f"compared the row counts of {ranges}, and read {logs}" if coverage.ranges else "found by an earlier check"
-        )
+        return f"compared the row counts of {ranges}, and read {logs}"
     counts = f"equal row counts in {ranges} of {coverage.tables:,} time series ({coverage.rows:,} rows)"
     parts = [counts] if coverage.compared else ["no row counts compared"]
     return ", and ".join([*parts, f"no fault in {logs}"] if coverage.logs else parts)
@@ -217,6 +220,7 @@ def build_module_result(check: ReplicaCheck, observed: Observed) -> dict[str, t.
         "answer": str(check.answer),
         **asdict(check.coverage),
         "gaps": list(check.gaps),
+        "crashes": list(map(format_utc, check.crashes)),
         "nodes": [
             {
                 "id": node,

@@ -8,7 +8,7 @@ import typing as t
 
 from ..._common.times import to_unix_time
 from ..._common.wording import join_first_few
-from ..._engine import checked_starts, suspect_periods
+from ..._engine import checked_starts, doubtful_crashes, suspect_periods
 from ..._engine.findings import (
     KEY_PREFIX,
     Finding,
@@ -38,6 +38,14 @@ def omit_accepted_findings(observed: Observed, findings: t.Iterable[Finding]) ->
 
 def read_accepted_time(observed: Observed) -> float:
     return read_time_of_acceptance(_read_configmap(observed), observed.at.timestamp())
+
+
+def read_stored_crashes(observed: Observed) -> list[float]:
+    return doubtful_crashes.read_crashes(_read_configmap(observed), observed.at.timestamp())
+
+
+def build_entry_of_crashes(observed: Observed, crashes: t.Sequence[float]) -> dict[str, str | None]:
+    return doubtful_crashes.build_changed_entry(_read_configmap(observed), crashes)
 
 
 def list_nodes_that_may_have_extra_rows(observed: Observed) -> set[int]:
@@ -104,7 +112,11 @@ def find_pod_of_node(observed: Observed, node_id: int) -> str:
 
 
 def warn_of_stored_findings(observed: Observed) -> list[str]:
-    """Return a warning about the nodes that an earlier check has found, without a new check."""
+    """Return warnings about the nodes and crashes that an earlier check has found, without a new check."""
+    return [*_warn_of_nodes(observed), *doubtful_crashes.describe_crashes(read_stored_crashes(observed))]
+
+
+def _warn_of_nodes(observed: Observed) -> list[str]:
     members = {node.id for node in observed.member_nodes() if not node.is_decommissioning}
     nodes = sorted({finding.node for finding in read_stored_findings(observed)} & members)
     if not nodes:

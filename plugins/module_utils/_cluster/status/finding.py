@@ -42,6 +42,7 @@ class FindingKind(StrEnum):
     REPLICAS_DAMAGED = "replicas_damaged"
     REPLICAS_SUSPECT = "replicas_suspect"
     REPLICAS_UNKNOWN = "replicas_unknown"
+    LOST_WRITE = "lost_write"
     NO_SOUND_REPLICA = "no_sound_replica"
     STUCK_UNSPLIT = "stuck_unsplit"
     STUCK_DEAD_KEPT = "stuck_dead_kept"

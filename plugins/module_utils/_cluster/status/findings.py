@@ -94,6 +94,8 @@ def _find_replica_problems(check: Data) -> t.Iterator[Finding]:
             facts={"tables": node["tables"], "why": node["evidence"]},
             remedies=[Remedy("replace_node", {"node": node["pod"]})] if is_next else [],
         )
+    if crashes := check.get("crashes"):
+        yield Finding(FindingKind.LOST_WRITE, State.WARNING, facts={"crashes": crashes})
     if tables := check.get("restore"):
         restore = Remedy("restore", build_options_of_restore(tables))
         yield Finding(FindingKind.NO_SOUND_REPLICA, State.BAD, facts={"tables": tables}, remedies=[restore])

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+from ..._engine.doubtful_crashes import describe_crashes
 from ..state import replica_check
 from ..state.observed import Observed
 from ..state.replica_check import ReplicaCheck
@@ -15,6 +16,7 @@ def format_replica_lines(check: ReplicaCheck, observed: Observed) -> list[str]:
         return []
     answer = check.answer.upper() if check.findings else check.answer
     lines = [f"{answer}: {replica_check.describe_coverage(check)}", *(f"not checked: {gap}" for gap in check.gaps)]
+    lines += describe_crashes(check.crashes)
     if check.findings:
         lines += [replica_check.describe_node(check, observed, node) for node in check.nodes]
         sentence, repair = replica_check.describe_repair(check, observed)

@@ -15,6 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restori
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import NO_PAST
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine import replica_counts
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.suspect_periods import SuspectPeriod
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.drill import Drill
@@ -133,6 +134,22 @@ def test_last_backup_before_the_start_of_a_node_stays_until_that_start_is_checke
         assert result.warnings[0].startswith(f"backup {good.name} stays, because a node has started at 1970-01-03T02")
     back_up_without_logs(directory, database, checked_time=good.seconds + 2)
     assert len(read_all_backups(directory)) == 1
+
+
+def test_last_backup_before_a_lost_write_stays_until_the_values_are_accepted(directory, database):
+    good = back_up(directory, database)
+    options = BackupOptions(name="orders", namespace="shop", keep=1, parallel=1)
+    entries = {"doubtful-crashes": format_utc(good.seconds + 1)}
+
+    def back_up_with_journal():
+        logs = LogCheck.from_entries(entries)
+        return run.make_backup(directory, database.open_session, options, print, check_logs=lambda: logs)
+
+    stays, lost_write = back_up_with_journal().warnings
+    assert stays.startswith(f"backup {good.name} stays, because it may have rows that a crash at")
+    assert "Lost last write" in lost_write
+    entries["wrong-values-accepted-until"] = format_utc(good.seconds + 1)
+    assert (back_up_with_journal().warnings, len(read_all_backups(directory))) == ([], 1)
 
 
 def test_good_backup_outlasts_further_unchecked_starts(directory, database):

@@ -3,36 +3,35 @@
 """Equal counts prove nothing if each replica has crashed, or was copied after a crash."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_writes import (
-    list_gaps_of_lost_writes,
-)
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_writes import list_doubtful_crashes
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import to_unix_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.replica_counts import Layout, SeriesRange
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Event, NodeLog, Span
 
 from tests.support.cluster.factories import NAMES, live, pod, row
 
-START = "2026-11-23T09:00:00Z"  # of each pod's container
+CRASH = "2026-11-23T08:55:00Z"  # five minutes before each pod's container has started
 METERS = SeriesRange(1, "plant.meters", Span(78), frozenset({1, 2, 3}))
 
 
-def list_gaps(crashed=(1,), seconds_to_copies=(10, 20), build="V3.2.1", durability="sync", accepted=""):
+def list_crashes(crashed=(1,), seconds_to_copies=(10, 20), build="V3.2.1", durability="sync", accepted=""):
     pods = [pod(node - 1, restarts=int(node in crashed)) for node in METERS.nodes]
+    for item in pods:
+        item["status"]["containerStatuses"][0]["lastState"] = {"terminated": {"finishedAt": CRASH}}
     observed = live(pods=pods, nodes=[row(node, node - 1, build=build) for node in METERS.nodes])
     observed = observed.with_replaced_objects(
         ConfigMap={NAMES.journal: {"data": {"wrong-values-accepted-until": accepted}}}
     )
-    copies = [Event(to_unix_time(START) + seconds, "", METERS.span) for seconds in seconds_to_copies]
+    copies = [Event(to_unix_time(CRASH) + seconds, "", METERS.span) for seconds in seconds_to_copies]
     logs = {node: NodeLog(received=(copy,)) for node, copy in enumerate(copies, 2)}
-    return list_gaps_of_lost_writes(observed, durability, Layout((METERS,)), logs)
+    return list_doubtful_crashes(observed, durability, Layout((METERS,)), logs)
 
 
 @pytest.mark.parametrize(
     "case", [{}, {"crashed": (1, 2, 3), "seconds_to_copies": ()}, {"accepted": "2026-11-23T08:00:00Z"}]
 )
 def test_range_without_a_replica_from_before_the_crash_is_unknown(case):
-    [gap] = list_gaps(**case)
-    assert gap.startswith(f"a crash before {START} may have lost the last write in all replicas of 1 range")
+    assert list_crashes(**case) == [to_unix_time(CRASH)]
 
 
 @pytest.mark.parametrize(
@@ -43,8 +42,8 @@ def test_range_without_a_replica_from_before_the_crash_is_unknown(case):
         {"seconds_to_copies": (10,)},
         {"build": "V3.2.2"},
         {"durability": "fast"},
-        {"accepted": "2026-11-23T09:00:01Z"},
+        {"accepted": CRASH},
     ],
 )
 def test_counts_are_trusted_otherwise(case):
-    assert list_gaps(**case) == []
+    assert list_crashes(**case) == []

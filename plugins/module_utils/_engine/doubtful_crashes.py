@@ -1,0 +1,42 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""The stored times of crashes that may have lost the last write in all replicas of a range. Pure.
+
+Only its pod knows of a crash, so the journal's ConfigMap keeps the time until a user accepts the values.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._common.times import format_utc, to_unix_time
+from .._common.wording import join_first_few
+from .findings import read_time_of_acceptance
+
+_KEY = "doubtful-crashes"
+_MOST_STORED = 100  # the last ones
+_MOST_NAMED = 5
+
+
+def read_crashes(entries: t.Mapping[str, str], now: float) -> list[float]:
+    """Return the Unix times of the crashes after the last acceptance, the oldest first."""
+    accepted = read_time_of_acceptance(entries, now)
+    times = map(to_unix_time, entries.get(_KEY, "").split())
+    return sorted(crash for crash in times if crash and crash > accepted)
+
+
+def build_changed_entry(entries: t.Mapping[str, str], crashes: t.Sequence[float]) -> dict[str, str | None]:
+    """Return the entry of the ConfigMap that stores exactly these crashes; {} if it does already. None deletes it."""
+    text = " ".join(map(format_utc, crashes[-_MOST_STORED:])) or None
+    return {_KEY: text} if text != entries.get(_KEY) else {}
+
+
+def describe_crashes(crashes: t.Sequence[float]) -> list[str]:
+    """Return a warning about these crashes; [] if there is none."""
+    if not crashes:
+        return []
+    times = join_first_few(list(map(format_utc, crashes)), _MOST_NAMED)
+    return [
+        f"time series may lack the last rows from before a crash at {times}. Let the devices send the rows of the two "
+        "minutes before it again, and accept the values (docs/en/known-issues.md, Lost last write)."
+    ]

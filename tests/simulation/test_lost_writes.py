@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""Whole runs after a crash of all nodes of KWDB 3.2.1, which have lost their last write and have equal counts."""
+
+import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import SleepTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import check_logs
+
+from tests.support.cluster.runs import KW, run_once
+from tests.support.cluster.series_runs import START, accept_values, read_status
+from tests.support.cluster.series_world import SeriesWorld
+
+WARNING = "time series may lack the last rows from before a crash at"
+
+
+@pytest.fixture
+def world(clock):
+    world = SeriesWorld(clock, release="3.2.1")
+    run_once(world, options={"durability": "sync"})
+    world.crashed_at = clock.time()
+    clock.now += 300
+    for node in world.engine:
+        world.kill(node)
+        world[f"Pod/kw-{node - 1}"]["status"]["containerStatuses"][0] |= {
+            "restartCount": 1,
+            "state": {"running": {"startedAt": format_utc(clock.time())}},
+            "lastState": {"terminated": {"exitCode": 137, "finishedAt": format_utc(world.crashed_at)}},
+        }
+    return world
+
+
+def list_problems(world):
+    return [problem for problem in describe_cluster_problems(read_status(world)) if WARNING in problem]
+
+
+def test_alert_fails_until_the_values_are_accepted(world):
+    [problem] = list_problems(world)
+    assert problem.startswith(f"{WARNING} {format_utc(world.crashed_at)}; ")
+    assert read_status(world)["replica_check"]["answer"] == "unknown"
+    accept_values(world)
+    assert (list_problems(world), read_status(world)["replica_check"]["answer"]) == ([], "equal")
+    assert "doubtful-crashes" not in world["ConfigMap/kw-journal"]["data"]
+
+
+@pytest.mark.parametrize(
+    "runs", [[{"options": {"cache": "64MiB"}}], [{"task_class": SleepTask, "state": "stopped"}, START]]
+)
+def test_crash_is_remembered_when_runs_delete_the_pods(world, runs):
+    for arguments in runs:
+        assert WARNING in " ".join(run_once(world, **arguments)["warnings"])
+    assert not any(node["restarts"] for node in read_status(world)["nodes"])
+    assert list_problems(world)
+
+
+def test_backup_learns_of_the_crash(world):
+    logs = check_logs(world, Names(KW["name"], KW["namespace"]), ModuleCall())
+    assert list(map(format_utc, logs.crashes)) == [format_utc(world.crashed_at)]
