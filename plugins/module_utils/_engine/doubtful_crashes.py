@@ -31,12 +31,13 @@ def build_changed_entry(entries: t.Mapping[str, str], crashes: t.Sequence[float]
     return {_KEY: text} if text != entries.get(_KEY) else {}
 
 
-def describe_crashes(crashes: t.Sequence[float]) -> list[str]:
-    """Return a warning about these crashes; [] if there is none."""
-    if not crashes:
-        return []
+def describe_crashes(crashes: t.Sequence[float]) -> str:
     times = join_first_few(list(map(format_utc, crashes)), _MOST_NAMED)
-    return [
+    return (
         f"time series may lack the last rows from before a crash at {times}. Let the devices send the rows of the two "
         "minutes before it again, and accept the values (docs/en/known-issues.md, Lost last write)."
-    ]
+    )
+
+
+def warn_of_crashes(cluster_name: str, crashes: t.Sequence[float]) -> list[str]:
+    return [f"{cluster_name}: {describe_crashes(crashes)}"] if crashes else []

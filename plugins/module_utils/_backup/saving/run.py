@@ -13,7 +13,7 @@ from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
 from ..._common.wording import user_option_name
-from ..._engine.doubtful_crashes import describe_crashes
+from ..._engine.doubtful_crashes import warn_of_crashes
 from ..._engine.suspect_periods import SuspectPeriod
 from ..format import backup_files, identity, retention, suspect_backups
 from ..format.backup_files import Backup, mark_as_begun
@@ -204,7 +204,8 @@ def _make_one_backup(
             crashes=logs.crashes,
             suspect_periods=logs.periods,
         )
-        return BackupResult(new, is_begun, removed, [*warnings, *logs.warnings, *describe_crashes(logs.crashes)])
+        crashes = warn_of_crashes(options.name, logs.crashes)
+        return BackupResult(new, is_begun, removed, [*warnings, *logs.warnings, *crashes])
 
     if read_logs(backup):
         backup, is_begun = _plan_backup(destination, open_session, options, workers)

@@ -113,7 +113,8 @@ def find_pod_of_node(observed: Observed, node_id: int) -> str:
 
 def warn_of_stored_findings(observed: Observed) -> list[str]:
     """Return warnings about the nodes and crashes that an earlier check has found, without a new check."""
-    return [*_warn_of_nodes(observed), *doubtful_crashes.describe_crashes(read_stored_crashes(observed))]
+    crashes = doubtful_crashes.warn_of_crashes(observed.names.name, read_stored_crashes(observed))
+    return [*_warn_of_nodes(observed), *crashes]
 
 
 def _warn_of_nodes(observed: Observed) -> list[str]:

@@ -16,7 +16,8 @@ def format_replica_lines(check: ReplicaCheck, observed: Observed) -> list[str]:
         return []
     answer = check.answer.upper() if check.findings else check.answer
     lines = [f"{answer}: {replica_check.describe_coverage(check)}", *(f"not checked: {gap}" for gap in check.gaps)]
-    lines += describe_crashes(check.crashes)
+    if check.crashes:
+        lines.append(describe_crashes(check.crashes))
     if check.findings:
         lines += [replica_check.describe_node(check, observed, node) for node in check.nodes]
         sentence, repair = replica_check.describe_repair(check, observed)
