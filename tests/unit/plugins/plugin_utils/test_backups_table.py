@@ -66,3 +66,8 @@ def test_table_of_backups_tells_missing_tables_from_wrong_values():
     lacks = ["table shop.items", *(f"the right values of some devices of plant.{name}" for name in "ab")]
     line = format_backups_table([BACKUPS[0] | {"lacks": lacks}], NOW)[1]
     assert line.endswith("INCOMPLETE: may lack table shop.items; may have wrong values of plant.a, plant.b")
+
+
+def test_unequal_counts_can_mean_extra_rows_too():
+    line = format_backups_table([BACKUPS[1] | {"lacks": ["some rows of plant.a"]}], NOW)[1]
+    assert line.endswith("INCOMPLETE: may have missing or wrong rows of plant.a")
