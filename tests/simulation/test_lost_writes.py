@@ -2,19 +2,26 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Whole runs after a crash of all nodes of KWDB 3.2.1, which have lost their last write and have equal counts."""
 
+from unittest.mock import patch
+
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import SleepTask
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import check_logs
 
+from tests.support.cluster import stories
 from tests.support.cluster.runs import KW, run_once
 from tests.support.cluster.series_runs import START, accept_values, read_status
 from tests.support.cluster.series_world import SeriesWorld
 
 WARNING = "time series may lack the last rows from before a crash at"
+STOP = {"task_class": SleepTask, "state": "stopped"}
+REMOVE = {"task_class": RemovalTask, "options": {"deletion_protection": False}}
+DEPLOY = {"options": stories.NEW | {"image": "kwdb/kwdb:3.2.1", "durability": "sync"}}
 
 
 @pytest.fixture
@@ -47,13 +54,41 @@ def test_alert_fails_until_the_values_are_accepted(world):
 
 
 @pytest.mark.parametrize(
-    "runs", [[{"options": {"cache": "64MiB"}}], [{"task_class": SleepTask, "state": "stopped"}, START]]
+    "runs",
+    [
+        [{"options": {"cache": "64MiB"}}],
+        [{"options": {"durability": "fast"}}],
+        [STOP, START],
+        [REMOVE, DEPLOY],
+        [REMOVE, DEPLOY, REMOVE, DEPLOY],
+        [STOP, REMOVE, DEPLOY],
+    ],
 )
 def test_crash_is_remembered_when_runs_delete_the_pods(world, runs):
     for arguments in runs:
         assert WARNING in " ".join(run_once(world, **arguments)["warnings"])
     assert not any(node["restarts"] for node in read_status(world)["nodes"])
     assert list_problems(world)
+
+
+def test_crash_is_remembered_if_the_database_does_not_answer(world):
+    with patch.object(world, "exec", side_effect=KubeError(500, "InternalError", "the kubelet does not answer")):
+        assert WARNING in " ".join(run_once(world, **REMOVE)["warnings"])
+    assert WARNING in " ".join(run_once(world, **DEPLOY)["warnings"])
+
+
+def test_accepted_crash_does_not_return_from_the_volumes(world):
+    run_once(world, **REMOVE)
+    run_once(world, **DEPLOY)
+    accept_values(world)
+    for arguments in (DEPLOY, REMOVE, DEPLOY):
+        assert WARNING not in " ".join(run_once(world, **arguments)["warnings"])
+
+
+def test_erased_volumes_pass_on_no_crash(world):
+    removal = run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})
+    assert WARNING in " ".join(removal["warnings"])
+    assert WARNING not in " ".join(run_once(world, **DEPLOY)["warnings"])
 
 
 def test_backup_learns_of_the_crash(world):

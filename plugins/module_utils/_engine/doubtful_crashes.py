@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The stored times of crashes that may have lost the last write in all replicas of a range. Pure.
 
-Only its pod knows of a crash, so the journal's ConfigMap keeps the time until a user accepts the values.
+Only its pod knows of a crash, so the journal's ConfigMap keeps the time until a user accepts the values. A removal
+notes it on the volumes that it keeps.
 """
 
 from __future__ import annotations
@@ -18,16 +19,21 @@ _MOST_STORED = 100  # the last ones
 _MOST_NAMED = 5
 
 
-def read_crashes(entries: t.Mapping[str, str], now: float) -> list[float]:
+def read_crashes(entries: t.Mapping[str, str], now: float, notes_on_volumes: t.Iterable[str] = ()) -> list[float]:
     """Return the Unix times of the crashes after the last acceptance, the oldest first."""
     accepted = read_time_of_acceptance(entries, now)
-    times = map(to_unix_time, entries.get(_KEY, "").split())
+    times = {to_unix_time(word) for text in (entries.get(_KEY, ""), *notes_on_volumes) for word in text.split()}
     return sorted(crash for crash in times if crash and crash > accepted)
 
 
+def format_crashes(crashes: t.Sequence[float]) -> str | None:
+    """Return the value of an entry or a note. None deletes it."""
+    return " ".join(map(format_utc, crashes[-_MOST_STORED:])) or None
+
+
 def build_changed_entry(entries: t.Mapping[str, str], crashes: t.Sequence[float]) -> dict[str, str | None]:
-    """Return the entry of the ConfigMap that stores exactly these crashes; {} if it does already. None deletes it."""
-    text = " ".join(map(format_utc, crashes[-_MOST_STORED:])) or None
+    """Return the entry of the ConfigMap that stores exactly these crashes; {} if it does already."""
+    text = format_crashes(crashes)
     return {_KEY: text} if text != entries.get(_KEY) else {}
 
 

@@ -9,14 +9,16 @@ import pytest
 
 from tests.e2e.replicas.cluster import LOST_WRITE, NAME, Site
 from tests.e2e.replicas.readings import TABLE
+from tests.e2e.replicas.schedule import Schedule
 from tests.e2e.replicas.wrong_values import kill_and_await_restart
+from tests.support.kind.controller_image import build_python_image
 from tests.support.kind.kindlab import IMAGE, KWBASE, temporary_place, until
 
 pytestmark = [
     pytest.mark.thorough,
     pytest.mark.subjects("series"),
     pytest.mark.part("replicas-faults"),
-    pytest.mark.needs("docker", "real"),
+    pytest.mark.needs("docker", "real", "busybox", "psql"),
 ]
 
 
@@ -62,6 +64,14 @@ def test_equal_counts_are_no_proof_if_all_replicas_come_from_a_crashed_node(plac
     assert (site.check_replicas()["answer"], readings.find_wrong_devices()) == ("equal", [])
 
 
+def lose_last_write(site):
+    readings = site.readings
+    readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
+    kill_and_await_restart(site, f"{NAME}-0")
+    if readings.execute(f"SELECT count(*) FROM {TABLE}")[0][0] == readings.count:
+        pytest.skip("this release does not lose its last write")
+
+
 def test_backup_and_alert_know_of_a_lost_write_after_a_restart(place, tmp_path):
     site = Site(place, IMAGE, seed=1, replicas=1, single_node=True)
     readings = site.readings
@@ -69,10 +79,7 @@ def test_backup_and_alert_know_of_a_lost_write_after_a_restart(place, tmp_path):
     began = time.time()
     readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
     site.must_play("backup", **backup)
-    readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
-    kill_and_await_restart(site, f"{NAME}-0")
-    if readings.execute(f"SELECT count(*) FROM {TABLE}")[0][0] == readings.count:
-        pytest.skip("this release does not lose its last write")
+    lose_last_write(site)
 
     assert LOST_WRITE in site.must_play("restart")
     assert "stays, because it may have rows" in site.must_play("backup", **backup)
@@ -83,3 +90,29 @@ def test_backup_and_alert_know_of_a_lost_write_after_a_restart(place, tmp_path):
     site.accept_values()
     assert "deleted 2 older backups" in site.must_play("backup", **backup)
     assert (site.check_replicas()["answer"], readings.find_wrong_devices()) == ("equal", [])
+
+
+def test_scheduled_backups_know_of_a_lost_write_after_a_change_of_durability(place, tmp_path):
+    build_python_image("python:3.13", tmp_path / "root")
+    site = Site(place, IMAGE, seed=1, replicas=1, single_node=True)
+    site.readings.write_history(1_000)
+    schedule = Schedule(site)
+    [before] = schedule.list_backups()
+    lose_last_write(site)
+
+    site.options["durability"] = "fast"
+    assert LOST_WRITE in site.must_play("deploy")
+    assert f"backup {before} stays, because it may have rows" in schedule.back_up()
+    site.accept_values()
+    assert LOST_WRITE not in schedule.back_up()
+    assert len(schedule.list_backups()) == 1
+
+
+def test_kept_volumes_know_of_a_lost_write(place):
+    site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, deletion_protection=False)
+    lose_last_write(site)
+    assert LOST_WRITE in site.must_play("remove")
+    assert LOST_WRITE in site.must_play("deploy")
+    assert site.check_replicas()["answer"] == "unknown"
+    site.accept_values()
+    assert site.check_replicas()["answer"] == "equal"

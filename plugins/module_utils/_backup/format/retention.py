@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import io
 import itertools
+import math
 import threading
 import time
 import typing as t
@@ -63,7 +64,7 @@ def remove_old_backups(
         check_mode: Only name those that would go if `new_backup` were complete.
         only_steps: Remove nothing but the steps that have led to `new_backup`.
         unchecked_starts: Unix times since which values may be wrong. Backups from before them stay.
-        crashes: Unix times at which the last write may have been lost. Backups from before them stay too.
+        crashes: Unix times at which the last write may have been lost. Backups that may have its rows stay too.
         suspect_periods: Of the cluster. Backups from these times count as having faults.
     """
     removed = []
@@ -76,8 +77,8 @@ def remove_old_backups(
         )
         if unreadable:
             warn(join_first_few(list(unreadable.values()), _MOST_EXPLAINED_BACKUPS, " "))
-        before_starts = _select_backups_before_starts(backups, new, unchecked_starts)
-        before_crashes = _select_backups_before_starts(backups, new, crashes)
+        before_starts = _select_backups_before(backups, new, unchecked_starts)
+        around_crashes = _select_backups_around(backups, new, crashes)
         for backup, why in _find_outdated_backups(backups, new, keep_count, keep_seconds):
             if only_steps and not (backup.finished and backup.reaches):
                 continue
@@ -87,7 +88,7 @@ def remove_old_backups(
                     "may have wrong values of time series. That ends when playbook status has read all nodes' logs."
                 )
                 continue
-            if crash := before_crashes.get(backup.folder):
+            if crash := around_crashes.get(backup.folder):
                 warn(f"backup {backup.name} stays, because it may have rows that a crash at {format_utc(crash)} lost.")
                 continue
             if _is_protected(destination, backup):
@@ -140,17 +141,32 @@ def _find_outdated_backups(
             yield backup, f"beyond the limit of {pluralize(keep_count, 'backup')}"
 
 
-def _select_backups_before_starts(backups: list[Summary], new: Summary, starts: t.Sequence[float]) -> dict[str, float]:
-    """Return the last complete backup before each start, and the oldest one, by folder with that start.
+def _select_backups_before(backups: list[Summary], new: Summary, moments: t.Sequence[float]) -> dict[str, float]:
+    """Return the last complete backup before each start or crash, and the oldest one, by folder with that moment.
 
-    The database tells only the latest start of a node. The oldest backup is from before its earlier ones too.
+    Only a node's latest start or crash is known. The oldest backup is from before its earlier ones too.
     """
     complete = [each for each in backups if _is_comparable(each, new) and not (each.reaches or each.faults)]
     selected = {}
-    for start in sorted(starts, reverse=True):
-        if earlier := [each.folder for each in complete if find_end_time(each) <= start]:
-            selected[earlier[0]] = start
-            selected[earlier[-1]] = start
+    for moment in sorted(moments, reverse=True):
+        if earlier := [each.folder for each in complete if find_end_time(each) <= moment]:
+            selected[earlier[0]] = moment
+            selected[earlier[-1]] = moment
+    return selected
+
+
+def _select_backups_around(backups: list[Summary], new: Summary, crashes: t.Sequence[float]) -> dict[str, float]:
+    """Return the backups that may have the rows which a crash has lost, by folder with that crash.
+
+    A backup may read them from another replica until the counts are equal, which the first complete one has seen.
+    """
+    selected = _select_backups_before(backups, new, crashes)
+    whole = [each for each in backups if _is_comparable(each, new) and each.finished and not each.reaches]
+    for crash in crashes:
+        # Kubernetes tells the time in whole seconds.
+        complete_since = [each.seconds for each in whole if each.seconds >= crash + 1 and not each.faults]
+        last = min(complete_since, default=math.inf)
+        selected |= {each.folder: crash for each in whole if crash < find_end_time(each) and each.seconds <= last}
     return selected
 
 

@@ -29,8 +29,8 @@ from ..._engine.replica_counts import Comparison, Layout, SeriesRange, compare_r
 from ..._engine.series_log import NodeLog
 from ..._kube.errors import KubeError
 from ..state import lost_node, replica_damage, replica_findings
+from ..state.doubtful_crashes import find_lossy_crashes, list_doubtful_crashes
 from ..state.engine_health import EngineHealth
-from ..state.lost_writes import find_lossy_crashes, list_doubtful_crashes
 from ..state.observed import Observed
 from ..state.pods import container_start_time, is_pod_ready, may_database_be_running, restart_count_of
 from ..state.replica_check import Coverage, NodeRisk, ReplicaCheck, add_stored_findings
@@ -85,7 +85,7 @@ def check_replicas(
     of_dropped_tables = [finding for finding in findings if not replica_damage.has_table(layout, finding)]
     findings = join_numerous_findings(replica_damage.select_findings_in_force(findings, observed, layout))
     check = _build_check(observed, layout, findings, comparison, logs)
-    crashes = list_doubtful_crashes(observed, ctx.spec.durability, layout, logs)
+    crashes = list_doubtful_crashes(observed, layout, logs)
     check = replace(check, crashes=tuple(crashes), ended_findings=(*accepted, *of_dropped_tables))
     if stores_findings:
         _store_findings(ctx, check, notes_starts=bool(ctx.spec.backup_schedule) and not is_repeated)
@@ -111,9 +111,20 @@ def check_logs_briefly(ctx: Context, *, stores_findings: bool) -> ReplicaCheck |
 
 
 def store_doubtful_crashes(ctx: Context) -> None:
-    """Check the logs if a pod knows of a crash that may have lost a write. Call this before pods are deleted."""
-    if ctx.profile.has_time_series and find_lossy_crashes(ctx.observed, ctx.spec.durability):
-        check_logs_briefly(ctx, stores_findings=True)
+    """Store the crashes that may have lost a write. Call this before pods or the durability change.
+
+    If the logs cannot be read, every crash counts.
+    """
+    observed = ctx.observed
+    if not (ctx.profile.has_time_series and observed.initialized):
+        return
+    crashes = set(find_lossy_crashes(observed).values())
+    stored = set(replica_findings.read_stored_crashes(observed))
+    if crashes <= stored:
+        return
+    check = check_logs_briefly(ctx, stores_findings=True)
+    if check is None or not check.logged_nodes:
+        _store_entries(ctx, replica_findings.build_entry_of_crashes(ctx.observed, sorted(crashes | stored)))
 
 
 def check_replicas_once(ctx: Context, seconds: float | None = None) -> ReplicaCheck:
@@ -233,14 +244,18 @@ def _count(
 
 
 def _store_findings(ctx: Context, check: ReplicaCheck, *, notes_starts: bool) -> None:
-    """Store the findings if they have changed. An account that may only read goes without."""
-    names = ctx.names
-    configmaps = ctx.observed.objects["ConfigMap"]
     lasting = replica_damage.omit_disputed(check.findings)
     entries = replica_findings.build_changed_entries(ctx.observed, lasting, check.ended_findings)
     entries.update(replica_findings.build_entry_of_crashes(ctx.observed, check.crashes))
     if notes_starts:
         entries.update(replica_findings.build_entry_of_checked_starts(ctx.observed, check.logged_nodes))
+    _store_entries(ctx, entries)
+
+
+def _store_entries(ctx: Context, entries: t.Mapping[str, str | None]) -> None:
+    """Write entries into the journal's ConfigMap. An account that may only read goes without."""
+    names = ctx.names
+    configmaps = ctx.observed.objects["ConfigMap"]
     if not entries or ctx.call.check or names.journal not in configmaps:
         return
     with suppress(KubeError):

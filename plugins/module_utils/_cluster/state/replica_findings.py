@@ -20,7 +20,9 @@ from ..._engine.findings import (
 from ..._engine.release_pairs import parse_build
 from ..._engine.series_log import may_mix_devices
 from ..._engine.suspect_periods import SuspectPeriod
+from ..spec.names import CRASHES, annotations_of
 from .observed import Observed
+from .volumes import is_retired
 
 
 def _read_configmap(observed: Observed) -> dict[str, str]:
@@ -41,7 +43,9 @@ def read_accepted_time(observed: Observed) -> float:
 
 
 def read_stored_crashes(observed: Observed) -> list[float]:
-    return doubtful_crashes.read_crashes(_read_configmap(observed), observed.at.timestamp())
+    stores = (*observed.volumes.values(), *observed.claims.values())
+    notes = [annotations_of(store).get(CRASHES, "") for store in stores if not is_retired(store)]
+    return doubtful_crashes.read_crashes(_read_configmap(observed), observed.at.timestamp(), notes)
 
 
 def build_entry_of_crashes(observed: Observed, crashes: t.Sequence[float]) -> dict[str, str | None]:

@@ -152,6 +152,18 @@ def test_last_backup_before_a_lost_write_stays_until_the_values_are_accepted(dir
     assert (back_up_with_journal().warnings, len(read_all_backups(directory))) == ([], 1)
 
 
+def test_backups_stay_from_a_crash_until_one_has_seen_equal_counts(directory, database):
+    running = back_up(directory, database)
+    crashed = partial(LogCheck, crashes=[running.seconds - 0.5])
+    database.replicas = {1: 39, 2: 40, 3: 40}
+    with fails_with("sql"):
+        back_up(directory, database, check_logs=crashed)
+    database.replicas = {1: 39, 2: 39, 3: 39}
+    later = [back_up(directory, database, check_logs=crashed).seconds for _ in range(3)]
+    kept = sorted(each.seconds for each in read_all_backups(directory))
+    assert kept == [running.seconds, running.seconds + HOUR, later[0], later[2]]
+
+
 def test_good_backup_outlasts_further_unchecked_starts(directory, database):
     good = newest = back_up(directory, database)
     for _start in range(3):

@@ -3,12 +3,14 @@
 """Equal counts prove nothing if each replica has crashed, or was copied after a crash."""
 
 import pytest
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.lost_writes import list_doubtful_crashes
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.doubtful_crashes import (
+    list_doubtful_crashes,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import to_unix_time
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.replica_counts import Layout, SeriesRange
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._engine.series_log import Event, NodeLog, Span
 
-from tests.support.cluster.factories import NAMES, live, pod, row
+from tests.support.cluster.factories import NAMES, live, pod, row, spec
 
 CRASH = "2026-11-23T08:55:00Z"  # five minutes before each pod's container has started
 METERS = SeriesRange(1, "plant.meters", Span(78), frozenset({1, 2, 3}))
@@ -18,13 +20,14 @@ def list_crashes(crashed=(1,), seconds_to_copies=(10, 20), build="V3.2.1", durab
     pods = [pod(node - 1, restarts=int(node in crashed)) for node in METERS.nodes]
     for item in pods:
         item["status"]["containerStatuses"][0]["lastState"] = {"terminated": {"finishedAt": CRASH}}
-    observed = live(pods=pods, nodes=[row(node, node - 1, build=build) for node in METERS.nodes])
+    nodes = [row(node, node - 1, build=build) for node in METERS.nodes]
+    observed = live(options=spec(durability=durability), pods=pods, nodes=nodes)
     observed = observed.with_replaced_objects(
         ConfigMap={NAMES.journal: {"data": {"wrong-values-accepted-until": accepted}}}
     )
     copies = [Event(to_unix_time(CRASH) + seconds, "", METERS.span) for seconds in seconds_to_copies]
     logs = {node: NodeLog(received=(copy,)) for node, copy in enumerate(copies, 2)}
-    return list_doubtful_crashes(observed, durability, Layout((METERS,)), logs)
+    return list_doubtful_crashes(observed, Layout((METERS,)), logs)
 
 
 @pytest.mark.parametrize(

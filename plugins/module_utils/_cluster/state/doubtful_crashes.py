@@ -12,20 +12,19 @@ import typing as t
 
 from ..._common.times import to_unix_time
 from ..._engine.durability import SAFE_AT_LEVEL_1, Mode
-from ..._engine.release_pairs import parse_build
 from ..._engine.replica_counts import Layout, SeriesRange
 from ..._engine.series_log import NodeLog
 from .observed import Observed
-from .pods import container_start_time, last_container_end_time, restart_count_of
+from .pods import container_start_time, is_being_deleted, last_container_end_time, restart_count_of
 from .power_failure import resolve_mode
+from .releases import find_release_of_image, images_by_pod
 from .replica_findings import read_accepted_time, read_stored_crashes
 
 
-def list_doubtful_crashes(
-    observed: Observed, durability: str | None, layout: Layout, logs: t.Mapping[int, NodeLog]
-) -> list[float]:
+def list_doubtful_crashes(observed: Observed, layout: Layout, logs: t.Mapping[int, NodeLog]) -> list[float]:
     """Return the Unix times of such crashes, with those that earlier checks have stored, the oldest first."""
-    crashes = find_lossy_crashes(observed, durability)
+    by_pod = find_lossy_crashes(observed)
+    crashes = {node.id: crash for pod, crash in by_pod.items() if (node := observed.database_node_of(pod))}
     since = min(crashes.values(), default=float("inf"))
     copies = {
         (node, event.span.table_id, event.span.first)
@@ -41,16 +40,18 @@ def list_doubtful_crashes(
     return sorted({*read_stored_crashes(observed), *new})
 
 
-def find_lossy_crashes(observed: Observed, durability: str | None) -> dict[int, float]:
-    """Return when each running node that loses its last write has last crashed, unless a user has accepted that."""
-    if resolve_mode(durability, observed.journal) is not Mode.SYNC:
+def find_lossy_crashes(observed: Observed) -> dict[str, float]:
+    """Return when each pod that loses its last write has last crashed, unless a user has accepted that.
+
+    This needs no answer from the database.
+    """
+    if resolve_mode(observed.stored_options.get("durability"), observed.journal) is not Mode.SYNC:
         return {}
-    accepted = read_accepted_time(observed)
     crashes = {}
-    for name, pod in observed.pods.items():
-        node = observed.database_node_of(name)
-        release = parse_build(node.build) if node else None
-        start = container_start_time(pod)
-        if node and release and release < SAFE_AT_LEVEL_1 and start and restart_count_of(pod):
-            crashes[node.id] = to_unix_time(last_container_end_time(pod)) or start
-    return {node: crash for node, crash in crashes.items() if crash > accepted}
+    for name, image in images_by_pod(observed).items():
+        pod = observed.pods[name]
+        release = find_release_of_image(observed, image)
+        if release and release < SAFE_AT_LEVEL_1 and restart_count_of(pod) and not is_being_deleted(pod):
+            crashes[name] = to_unix_time(last_container_end_time(pod)) or container_start_time(pod) or 0.0
+    accepted = read_accepted_time(observed)
+    return {name: crash for name, crash in crashes.items() if crash > accepted}
