@@ -1000,6 +1000,9 @@ releases:
         directories again when ``confirm`` is the cluster's id.
       - Local volumes and claims record the release that runs on them. The first ``deploy``
         adds that to existing clusters, without a restart.
+      - On KWDB 3.2.1 with durability ``sync``, runs warn and the alert fails if a
+        crash may have lost the last write in all replicas. Retention keeps the backups
+        that may have these rows until you accept the values.
       - On releases of KWDB after 3.2.1, ``stop``, ``remove`` and offline upgrades
         wait up to a minute for frequent checkpoints. Before, the killed nodes could
         mix up devices if some had just been deleted or moved. A start, upgrade or

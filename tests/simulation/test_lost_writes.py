@@ -6,6 +6,7 @@ from unittest.mock import patch
 
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import rollback
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
@@ -14,7 +15,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health im
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.suspect_replicas import check_logs
 
 from tests.support.cluster import stories
-from tests.support.cluster.runs import KW, run_once
+from tests.support.cluster.runs import KW, failure, run_once
 from tests.support.cluster.series_runs import START, accept_values, read_status
 from tests.support.cluster.series_world import SeriesWorld
 
@@ -28,6 +29,12 @@ DEPLOY = {"options": stories.NEW | {"image": "kwdb/kwdb:3.2.1", "durability": "s
 def world(clock):
     world = SeriesWorld(clock, release="3.2.1")
     run_once(world, options={"durability": "sync"})
+    crash_all_nodes(world)
+    return world
+
+
+def crash_all_nodes(world):
+    clock = world.clock
     world.crashed_at = clock.time()
     clock.now += 300
     for node in world.engine:
@@ -37,7 +44,6 @@ def world(clock):
             "state": {"running": {"startedAt": format_utc(clock.time())}},
             "lastState": {"terminated": {"exitCode": 137, "finishedAt": format_utc(world.crashed_at)}},
         }
-    return world
 
 
 def list_problems(world):
@@ -75,6 +81,30 @@ def test_crash_is_remembered_if_the_database_does_not_answer(world):
     with patch.object(world, "exec", side_effect=KubeError(500, "InternalError", "the kubelet does not answer")):
         assert WARNING in " ".join(run_once(world, **REMOVE)["warnings"])
     assert WARNING in " ".join(run_once(world, **DEPLOY)["warnings"])
+
+
+def test_crash_during_a_failed_upgrade_is_remembered_by_its_rollback(world):
+    accept_values(world)
+    upgrade = {"image": "mirror.example/kwdb:3.2.1", "on_failure": "rollback"}
+    world.failing_pod = ("kw-2", upgrade["image"])
+    begin_rollback = rollback.begin_rollback_if_possible
+
+    def crash_first(ctx, *arguments):
+        world.clock.now += 5
+        crash_all_nodes(world)
+        ctx.refresh_pods()
+        return begin_rollback(ctx, *arguments)
+
+    with patch.object(rollback, "begin_rollback_if_possible", crash_first):
+        assert failure(run_once, world, options=upgrade).facts["rolled_back"]
+    assert format_utc(world.crashed_at) in world["ConfigMap/kw-journal"]["data"]["doubtful-crashes"]
+
+
+def test_crash_counts_before_the_container_has_restarted(world):
+    for ordinal in range(3):
+        container = world[f"Pod/kw-{ordinal}"]["status"]["containerStatuses"][0]
+        container |= {"restartCount": 0, "state": container.pop("lastState")}
+    assert WARNING in " ".join(run_once(world, **REMOVE)["warnings"])
 
 
 def test_accepted_crash_does_not_return_from_the_volumes(world):

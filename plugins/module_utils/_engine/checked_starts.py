@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tells the starts of nodes that no check has looked at.
 
-A node mixes up devices only when it starts, and only its log shows that. A scheduled backup cannot read logs, but SQL
-tells it when each node has started. So the journal's ConfigMap notes up to which start all logs have been read.
+A node that starts after a crash may mix up devices or lack its last write, and only its log and its pod show that. A
+scheduled backup can read neither, but SQL tells it when each node has started. So the journal's ConfigMap notes up to
+which start all logs have been read.
 """
 
 from __future__ import annotations
@@ -13,9 +14,9 @@ import typing as t
 from .._common.times import format_utc, to_unix_time
 from .release_pairs import parse_build
 from .replica_counts import RunSql
-from .series_log import may_mix_devices
 
 _KEY = "starts-checked-until"
+_FIRST_RISKY_RELEASE = (3, 2, 1)
 _STARTS = "SELECT build_tag, started_at FROM kwdb_internal.gossip_nodes LIMIT ALL"
 
 
@@ -31,9 +32,9 @@ def build_changed_entry(entries: t.Mapping[str, str], starts: t.Iterable[float])
 
 
 def select_risky_starts(nodes: t.Iterable[tuple[str | None, object]]) -> list[float]:
-    """Return the Unix times of the starts of releases that can mix up devices. Each node is its build and its start."""
-    starts = (to_unix_time(started_at) for build, started_at in nodes if may_mix_devices(parse_build(build)))
-    return [start for start in starts if start]
+    """Return the Unix times of the starts of releases with these faults. Each node is its build and its start."""
+    starts = ((parse_build(build), to_unix_time(started_at)) for build, started_at in nodes)
+    return [start for release, start in starts if start and (release is None or release >= _FIRST_RISKY_RELEASE)]
 
 
 def query_unchecked_starts(run_sql: RunSql, checked_time: float) -> list[float]:

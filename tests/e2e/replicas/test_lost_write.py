@@ -99,6 +99,7 @@ def test_scheduled_backups_know_of_a_lost_write_after_a_change_of_durability(pla
     schedule = Schedule(site)
     [before] = schedule.list_backups()
     lose_last_write(site)
+    assert f"backup {before} stays, because a node has started" in schedule.back_up()
 
     site.options["durability"] = "fast"
     assert LOST_WRITE in site.must_play("deploy")

@@ -85,7 +85,7 @@ def remove_old_backups(
             if start := before_starts.get(backup.folder):
                 warn(
                     f"backup {backup.name} stays, because a node has started at {format_utc(start)}, and later backups "
-                    "may have wrong values of time series. That ends when playbook status has read all nodes' logs."
+                    "may have wrong or missing values of time series. That ends when playbook status has read all nodes' logs."
                 )
                 continue
             if crash := around_crashes.get(backup.folder):

@@ -101,7 +101,7 @@ def find_short_replicas(open_session: OpenSession, backup: Backup) -> dict[str, 
 
 
 def find_unchecked_starts(open_session: OpenSession, logs: LogCheck) -> list[float]:
-    """Return the Unix times at which nodes may have mixed up devices, without anybody knowing yet."""
+    """Return the Unix times at which nodes may have mixed up devices or lost a write, without anybody knowing yet."""
     if logs.checked_time == math.inf:
         return []
     with ignore_failures(Reason.FORBIDDEN), RetryingSession(open_session) as session:  # it needs the role admin

@@ -32,9 +32,14 @@ def list_doubtful_crashes(observed: Observed, layout: Layout, logs: t.Mapping[in
         for event in log.received
         if event.at >= since
     }
+    older_pods = (name for name, pod in observed.pods.items() if (container_start_time(pod) or since) < since)
+    survivors = {node.id for name in older_pods if (node := observed.database_node_of(name))}
 
     def may_lack_write(item: SeriesRange) -> bool:
-        return all(node in crashes or (node, item.span.table_id, item.span.first) in copies for node in item.nodes)
+        witnesses = {node for node in item.nodes if (node, item.span.table_id, item.span.first) not in copies}
+        if len(item.nodes & crashes.keys()) > 1:  # the same cause may have hit a pod that was deleted since
+            witnesses &= survivors
+        return witnesses <= crashes.keys()
 
     new = crashes.values() if any(map(may_lack_write, layout.ranges)) else ()
     return sorted({*read_stored_crashes(observed), *new})
@@ -51,7 +56,8 @@ def find_lossy_crashes(observed: Observed) -> dict[str, float]:
     for name, image in images_by_pod(observed).items():
         pod = observed.pods[name]
         release = find_release_of_image(observed, image)
-        if release and release < SAFE_AT_LEVEL_1 and restart_count_of(pod) and not is_being_deleted(pod):
-            crashes[name] = to_unix_time(last_container_end_time(pod)) or container_start_time(pod) or 0.0
+        ended = to_unix_time(last_container_end_time(pod))
+        if release and release < SAFE_AT_LEVEL_1 and (ended or restart_count_of(pod)) and not is_being_deleted(pod):
+            crashes[name] = ended or container_start_time(pod) or 0.0
     accepted = read_accepted_time(observed)
     return {name: crash for name, crash in crashes.items() if crash > accepted}

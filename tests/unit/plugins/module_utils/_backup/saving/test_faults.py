@@ -125,9 +125,10 @@ def back_up_without_logs(directory, database, checked_time=0.0):
     return run.make_backup(directory, database.open_session, options, print, check_logs=lambda: logs)
 
 
-def test_last_backup_before_the_start_of_a_node_stays_until_that_start_is_checked(directory, database):
+@pytest.mark.parametrize("build", ["V3.2.1", "V3.2.2"])
+def test_last_backup_before_the_start_of_a_node_stays_until_that_start_is_checked(directory, database, build):
     oldest, _unneeded, good = (back_up(directory, database, keep=None) for _backup in range(3))
-    database.starts = [("V3.2.2", good.seconds + 1)]
+    database.starts = [(build, good.seconds + 1)]
     for _backup in range(2):
         result = back_up_without_logs(directory, database)
         assert [each.name for each in read_all_backups(directory)] == [result.backup.name, good.name, oldest.name]
@@ -172,7 +173,7 @@ def test_good_backup_outlasts_further_unchecked_starts(directory, database):
     assert read_all_backups(directory)[-1].name == good.name
 
 
-@pytest.mark.parametrize(("build", "seconds_after_backup"), [("V3.2.1", 1), ("V3.2.2", -1)])
+@pytest.mark.parametrize(("build", "seconds_after_backup"), [("V3.2.0", 1), ("V3.2.2", -1)])
 def test_harmless_release_or_start_before_all_backups_keeps_none(directory, database, build, seconds_after_backup):
     database.starts = [(build, back_up(directory, database).seconds + seconds_after_backup)]
     result = back_up_without_logs(directory, database)

@@ -16,10 +16,12 @@ CRASH = "2026-11-23T08:55:00Z"  # five minutes before each pod's container has s
 METERS = SeriesRange(1, "plant.meters", Span(78), frozenset({1, 2, 3}))
 
 
-def list_crashes(crashed=(1,), seconds_to_copies=(10, 20), build="V3.2.1", durability="sync", accepted=""):
+def list_crashes(crashed=(1,), seconds_to_copies=(10, 20), build="V3.2.1", durability="sync", accepted="", old=()):
     pods = [pod(node - 1, restarts=int(node in crashed)) for node in METERS.nodes]
-    for item in pods:
+    for item in (pods[node - 1] for node in crashed):
         item["status"]["containerStatuses"][0]["lastState"] = {"terminated": {"finishedAt": CRASH}}
+    for node in old:
+        pods[node - 1]["status"]["containerStatuses"][0]["state"] = {"running": {"startedAt": "2026-11-23T08:00:00Z"}}
     nodes = [row(node, node - 1, build=build) for node in METERS.nodes]
     observed = live(options=spec(durability=durability), pods=pods, nodes=nodes)
     observed = observed.with_replaced_objects(
@@ -31,7 +33,13 @@ def list_crashes(crashed=(1,), seconds_to_copies=(10, 20), build="V3.2.1", durab
 
 
 @pytest.mark.parametrize(
-    "case", [{}, {"crashed": (1, 2, 3), "seconds_to_copies": ()}, {"accepted": "2026-11-23T08:00:00Z"}]
+    "case",
+    [
+        {},
+        {"crashed": (1, 2, 3), "seconds_to_copies": ()},
+        {"crashed": (1, 2), "seconds_to_copies": ()},
+        {"accepted": "2026-11-23T08:00:00Z"},
+    ],
 )
 def test_range_without_a_replica_from_before_the_crash_is_unknown(case):
     assert list_crashes(**case) == [to_unix_time(CRASH)]
@@ -41,6 +49,8 @@ def test_range_without_a_replica_from_before_the_crash_is_unknown(case):
     "case",
     [
         {"crashed": ()},
+        {"seconds_to_copies": ()},
+        {"crashed": (1, 2), "seconds_to_copies": (), "old": (3,)},
         {"seconds_to_copies": (10, -10)},
         {"seconds_to_copies": (10,)},
         {"build": "V3.2.2"},
