@@ -5,9 +5,17 @@
 from unittest.mock import patch
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.context import Context
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.context.stuck_pods import (
+    recreate_pod_that_failed_before_run,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.spec import resolve_spec
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state import look
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.verdict import Verdict
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.steps.rollout import rollback
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.errors import Reason
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
@@ -107,6 +115,17 @@ def test_crash_counts_before_the_container_has_restarted(world):
     assert WARNING in " ".join(run_once(world, **REMOVE)["warnings"])
 
 
+def test_crash_is_remembered_when_a_waiting_deploy_recreates_the_pod(world):
+    for ordinal in range(3):
+        pod = world[f"Pod/kw-{ordinal}"]
+        pod["metadata"]["creationTimestamp"] = format_utc(world.crashed_at - 60)
+    crashed = Verdict.stuck("it has crashed", reason=Reason.CONTAINER_CRASH, pod="kw-0")
+    observed = look.read_cluster_objects(world, Names(KW["name"], KW["namespace"]))
+    ctx = Context(world, resolve_spec(KW, observed.options_in_force), observed, ModuleCall())
+    assert recreate_pod_that_failed_before_run(ctx, crashed)
+    assert world["ConfigMap/kw-journal"]["data"]["doubtful-crashes"] == format_utc(world.crashed_at)
+
+
 def test_accepted_crash_does_not_return_from_the_volumes(world):
     run_once(world, **REMOVE)
     run_once(world, **DEPLOY)
@@ -117,7 +136,7 @@ def test_accepted_crash_does_not_return_from_the_volumes(world):
 
 def test_erased_volumes_pass_on_no_crash(world):
     removal = run_once(world, RemovalTask, {"deletion_protection": False, "volumes": "wipe"})
-    assert WARNING in " ".join(removal["warnings"])
+    assert "Keep the backups from around that time" in " ".join(removal["warnings"])
     assert WARNING not in " ".join(run_once(world, **DEPLOY)["warnings"])
 
 

@@ -17,6 +17,9 @@ from .findings import read_time_of_acceptance
 _KEY = "doubtful-crashes"
 _MOST_STORED = 100  # the last ones
 _MOST_NAMED = 5
+_PAGE = "docs/en/known-issues.md, Lost last write"
+_SEND_AGAIN = "Let the devices send the rows of the two minutes before each crash again, and accept the values"
+_KEEP_BACKUPS = "Keep the backups from around that time, because later ones may lack these rows too"
 
 
 def read_crashes(entries: t.Mapping[str, str], now: float, notes_on_volumes: t.Iterable[str] = ()) -> list[float]:
@@ -37,13 +40,11 @@ def build_changed_entry(entries: t.Mapping[str, str], crashes: t.Sequence[float]
     return {_KEY: text} if text != entries.get(_KEY) else {}
 
 
-def describe_crashes(crashes: t.Sequence[float]) -> str:
+def describe_crashes(crashes: t.Sequence[float], advice: str = _SEND_AGAIN) -> str:
     times = join_first_few(list(map(format_utc, crashes)), _MOST_NAMED)
-    return (
-        f"time series may lack the last rows from before a crash at {times}. Let the devices send the rows of the two "
-        "minutes before it again, and accept the values (docs/en/known-issues.md, Lost last write)."
-    )
+    return f"time series may lack the last rows from before a crash at {times}. {advice} ({_PAGE})."
 
 
-def warn_of_crashes(cluster_name: str, crashes: t.Sequence[float]) -> list[str]:
-    return [f"{cluster_name}: {describe_crashes(crashes)}"] if crashes else []
+def warn_of_crashes(cluster_name: str, crashes: t.Sequence[float], *, is_data_kept: bool = True) -> list[str]:
+    advice = _SEND_AGAIN if is_data_kept else _KEEP_BACKUPS
+    return [f"{cluster_name}: {describe_crashes(crashes, advice)}"] if crashes else []

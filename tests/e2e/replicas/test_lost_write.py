@@ -12,7 +12,8 @@ from tests.e2e.replicas.readings import TABLE
 from tests.e2e.replicas.schedule import Schedule
 from tests.e2e.replicas.wrong_values import kill_and_await_restart
 from tests.support.kind.controller_image import build_python_image
-from tests.support.kind.kindlab import IMAGE, KWBASE, temporary_place, until
+from tests.support.kind.kindlab import IMAGE, KWBASE, is_ready, temporary_place, until
+from tests.support.kind.lostnodes import kill_container
 
 pytestmark = [
     pytest.mark.thorough,
@@ -117,3 +118,16 @@ def test_kept_volumes_know_of_a_lost_write(place):
     assert site.check_replicas()["answer"] == "unknown"
     site.accept_values()
     assert site.check_replicas()["answer"] == "equal"
+
+
+def test_deploy_remembers_the_crash_of_a_pod_that_it_recreates(place):
+    site = Site(place, IMAGE, seed=1, replicas=1, single_node=True)
+    pod = f"{NAME}-0"
+    for _crash in range(3):  # each time, the kubelet waits longer before it starts the container
+        kill_and_await_restart(site, pod)
+    site.accept_values()
+    site.readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
+    kill_container(place.get("pod", pod))
+    until("the pod is down", lambda: not is_ready(place.get("pod", pod)), 60, 0.5)
+    output = site.must_play("deploy")
+    assert ("recreating it" in output, LOST_WRITE in output) == (True, True)

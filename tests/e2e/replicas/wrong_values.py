@@ -14,8 +14,12 @@ INTERVAL = "ts.wal.checkpoint_interval"
 
 
 def kill_and_await_restart(site, pod):
+    def count_restarts():
+        return site.place.get("pod", pod)["status"]["containerStatuses"][0]["restartCount"]
+
+    before = count_restarts()
     kill_container(site.place.get("pod", pod))
-    until("a new container", lambda: site.place.get("pod", pod)["status"]["containerStatuses"][0]["restartCount"])
+    until("a new container", lambda: count_restarts() > before)
     site.await_calm()
 
 

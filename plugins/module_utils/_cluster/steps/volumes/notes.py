@@ -28,7 +28,8 @@ def write_note(ctx: Context, store: Object, key: str, text: str | None) -> None:
 def pass_on_crashes(ctx: Context) -> None:
     """Warn of the crashes that may have lost a write, and note them on the stores that a removal keeps."""
     crashes = read_stored_crashes(ctx.observed)
-    for warning in warn_of_crashes(ctx.names.name, crashes):
+    is_data_kept = ctx.spec.volumes == "retain"
+    for warning in warn_of_crashes(ctx.names.name, crashes, is_data_kept=is_data_kept):
         ctx.warn(warning)
-    for store in list_stores(ctx) if ctx.spec.volumes == "retain" else ():
+    for store in list_stores(ctx) if is_data_kept else ():
         write_note(ctx, store, CRASHES, format_crashes(crashes))
