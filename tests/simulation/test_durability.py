@@ -353,3 +353,11 @@ def test_deploy_on_kept_volumes_keeps_the_former_mode(clock, mode, profile):
 def test_rebuild_keeps_the_mode_of_the_backup_unless_the_user_chooses(requested, saved, durability):
     rows = [{"name": name, "value": value} for name, value in saved.items()]
     assert keep_former_durability(requested, rows).get("durability") == durability
+
+
+@pytest.mark.parametrize(("seconds", "is_too_short"), [(6, True), (20, False)])
+def test_runs_warn_of_a_grace_period_that_may_kill_the_nodes(clock, seconds, is_too_short):
+    world, first = deploy(clock, termination_grace_period=seconds)
+    restart = run_once(world, options={"restart_id": "again"})
+    for result in (first, restart):
+        assert ("too little time to drain" in " ".join(result["warnings"])) == is_too_short

@@ -28,6 +28,8 @@ from ..state.snapshot import Stage
 from .step import Changes, Step
 from .step_kinds import Kind
 
+_LEAST_DRAIN_SECONDS = 15
+
 
 def is_mode_compared(spec: Spec, observed: Observed) -> bool:
     """Return whether this run compares the database with option `durability`. New clusters get it at their first start."""
@@ -148,6 +150,17 @@ def warn_of_overriding_settings(spec: Spec, observed: Observed) -> list[str]:
         "failure may lose time series. To be safe, remove it and run deploy."
         for name, value in declared.items()
         if durability.voids_durability(name, value) or (name in safe and str(value).lower() != safe[name])
+    ]
+
+
+def warn_of_short_grace_period(spec: Spec) -> list[str]:
+    """Return a warning if restarts may kill the nodes. The record of such a kill goes with its pod."""
+    least = spec.pre_stop_seconds + _LEAST_DRAIN_SECONDS
+    if spec.engine != "kwdb" or spec.termination_grace_period >= least:
+        return []
+    return [
+        f"{spec.name}: {user_option_name('termination_grace_period')} leaves the nodes too little time to drain. A restart "
+        f"may kill them, and lose rows of time series unnoticed. Set it to at least {least}, or better to 120."
     ]
 
 
