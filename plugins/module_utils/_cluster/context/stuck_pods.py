@@ -15,7 +15,6 @@ from ..state.verdict import Cause, Verdict
 from ..state.volumes import is_bound
 from .context import Context
 from .deletion import delete_object
-from .replica_check import store_doubtful_crashes
 
 SCHEDULER_PATIENCE = 10.0  # seconds a pod may wait after its claims were bound; the scheduler usually needs one or two
 
@@ -38,6 +37,8 @@ def recreate_pod_that_failed_before_run(ctx: Context, verdict: Verdict) -> bool:
     # A pod with another uid is already the new one. It seems older than the run if this machine's clock is ahead.
     if ctx.handover.replaced.setdefault(f"{verdict.pod}/retry", uid) != uid:
         return False
+    from .replica_check import store_doubtful_crashes  # a settled run does not need it
+
     ctx.refresh_pods()
     store_doubtful_crashes(ctx)
     if not _delete_pod_if_allowed(ctx, pod):
