@@ -356,8 +356,10 @@ def test_rebuild_keeps_the_mode_of_the_backup_unless_the_user_chooses(requested,
 
 
 @pytest.mark.parametrize(("seconds", "is_too_short"), [(6, True), (20, False)])
-def test_runs_warn_of_a_grace_period_that_may_kill_the_nodes(clock, seconds, is_too_short):
+def test_grace_period_without_time_to_drain_is_warned_of_until_it_is_raised(clock, seconds, is_too_short):
     world, first = deploy(clock, termination_grace_period=seconds)
     restart = run_once(world, options={"restart_id": "again"})
     for result in (first, restart):
-        assert ("too little time to drain" in " ".join(result["warnings"])) == is_too_short
+        assert ("Set it to 125, and run deploy" in " ".join(result["warnings"])) == is_too_short
+    raised = run_once(world, options={"termination_grace_period": 125})
+    assert "too little time to drain" not in " ".join(raised["warnings"])

@@ -11,7 +11,9 @@ from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._engine import durability
 from ..._engine.durability import ATOMICITY, AUTO, DEFAULT_LEVEL, SAFE_AT_LEVEL_1, SETTINGS, SYNC_FILES, WAL_LEVEL, Mode
+from ..._engine.profiles import PROFILES
 from ..spec.operation_names import OperationName
+from ..spec.options import BY_NAME
 from ..spec.spec import Spec
 from ..state import power_failure
 from ..state.journal import Journal
@@ -27,8 +29,6 @@ from ..state.releases import (
 from ..state.snapshot import Stage
 from .step import Changes, Step
 from .step_kinds import Kind
-
-_LEAST_DRAIN_SECONDS = 15
 
 
 def is_mode_compared(spec: Spec, observed: Observed) -> bool:
@@ -155,12 +155,13 @@ def warn_of_overriding_settings(spec: Spec, observed: Observed) -> list[str]:
 
 def warn_of_short_grace_period(spec: Spec) -> list[str]:
     """Return a warning if restarts may kill the nodes. The record of such a kill goes with its pod."""
-    least = spec.pre_stop_seconds + _LEAST_DRAIN_SECONDS
-    if spec.engine != "kwdb" or spec.termination_grace_period >= least:
+    is_too_short = spec.termination_grace_period < spec.pre_stop_seconds + durability.DRAIN_SECONDS
+    if not (is_too_short and PROFILES[spec.engine].has_time_series):
         return []
+    advised = spec.pre_stop_seconds + BY_NAME["termination_grace_period"].default
     return [
         f"{spec.name}: {user_option_name('termination_grace_period')} leaves the nodes too little time to drain. A restart "
-        f"may kill them, and lose rows of time series unnoticed. Set it to at least {least}, or better to 120."
+        f"may kill them, and lose rows of time series unnoticed. Set it to {advised}, and run deploy."
     ]
 
 
