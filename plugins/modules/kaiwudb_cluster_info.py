@@ -351,7 +351,7 @@ replica_check:
       type: list
       elements: str
     crashes:
-      description: The times of crashes that may have lost the last write in all replicas of a range. They stay until the values are accepted.
+      description: When nodes started after crashes that may have lost the last write in all replicas of a range. They stay until the values are accepted.
       type: list
       elements: str
     nodes:

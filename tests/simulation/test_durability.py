@@ -353,13 +353,3 @@ def test_deploy_on_kept_volumes_keeps_the_former_mode(clock, mode, profile):
 def test_rebuild_keeps_the_mode_of_the_backup_unless_the_user_chooses(requested, saved, durability):
     rows = [{"name": name, "value": value} for name, value in saved.items()]
     assert keep_former_durability(requested, rows).get("durability") == durability
-
-
-@pytest.mark.parametrize(("seconds", "is_too_short"), [(6, True), (20, False)])
-def test_grace_period_without_time_to_drain_is_warned_of_until_it_is_raised(clock, seconds, is_too_short):
-    world, first = deploy(clock, termination_grace_period=seconds)
-    restart = run_once(world, options={"restart_id": "again"})
-    for result in (first, restart):
-        assert ("Set it to 125, and run deploy" in " ".join(result["warnings"])) == is_too_short
-    raised = run_once(world, options={"termination_grace_period": 125})
-    assert "too little time to drain" not in " ".join(raised["warnings"])

@@ -32,8 +32,6 @@ SETTINGS = {
     # Each start rewrites the list of partitions. If a power failure empties it, the next start deletes all partitions.
     Mode.FAST: {SYNC_FILES: "true"},
 }
-# Seconds in which a node completes its statements (server.shutdown.query_wait, 10 s) and begins to hand over its leases (5 s).
-DRAIN_SECONDS = 15
 COMBINED_LOGS = "ts.raftlog_combine_wal.enabled"
 # With other values, a crash loses acknowledged rows in every mode.
 SAFE_DEFAULTS = {

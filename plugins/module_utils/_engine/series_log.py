@@ -2,12 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the log of the time series engine tells about a node's replicas. Pure.
 
-The log shows two faults of the database that leave no other trace (docs/en/known-issues.md):
+The log shows three faults of the database that leave no other trace (docs/en/known-issues.md):
 
 - A node cannot write a range that it has received. It goes on with an empty replica.
 - A node starts with a write-ahead log that has rows of devices which are gone, because their range has left or somebody
   has deleted them. It may give these rows to other devices, also to those of other tables. A dropped table counts too,
   because the engine keeps it until `gc.ttlseconds` have passed.
+- A node of an early release is killed while `ts.wal.wal_level` is 1. It loses its last write.
 
 The scripts run in a pod, with the store as $1. They print only the lines that matter, because a log has many megabytes.
 """
@@ -37,6 +38,7 @@ ALL_TABLES = -1  # instead of the id of a table
 _READ_FILES = "cd \"$1/logs\" && export LC_ALL=C && ls TsEngine.*.log | tail -n {files} | xargs grep -ahE '{words}'"
 _EVENT_WORDS = (
     "^E|DeleteTotalRange begin|Snapshot(ForWrite|Success)|WAL Checkpoint|Recover s|getEntityIdByPTag|tsdb/schema] succ"
+    "|update wal level|TSClose"
 )
 # A checkpoint covers what came before its start. It is also logged as complete if it has failed.
 _SELECT_EVENTS = r"""awk '
@@ -45,6 +47,12 @@ _SELECT_EVENTS = r"""awk '
 /^E.* ts_engine.cpp:[0-9]+ Failed to/ { failed = 1 }
 /WAL Checkpoint Complete/ && !failed { covered = "" }
 /Recover start/ { printf "%s%s%s\n", covered, recent, $0; covered = recent = ""; recovering = 1; split("", seen) }
+/WAL Checkpoint Start/ && !has_run { print }
+/WAL Checkpoint Start|Recover start/ { has_run = 1 }
+/update wal level/ { print }
+/TSClose/ { closing = $0 }
+/WAL Checkpoint Complete/ && closing != "" { print closing; closing = "" }
+/Recover start/ { closing = "" }
 /Make directory.* succeeded/ { created = $0 }
 /Recover success/ { recovering = 0; recovered = $0 }
 /getEntityIdByPTag failed, table/ && recovering && !seen[$NF]++ { print }
@@ -52,6 +60,8 @@ _SELECT_EVENTS = r"""awk '
 /^E.* ts_batch_data_worker.cpp:[0-9]+ (WriteBatchData|FinishWrite|NewSequential|Read batch|Invalid batch)/ { print receiving; print }
 /WriteSnapshotSuccess/ { received[copies++ % 200] = $0 }
 END { if (NR) { printf "%s%s", covered, recent; print "End of log"; print created; print recovered; for (n in received) print received[n] } }'"""
+# The script prints a checkpoint only if it is the first sign of a process whose start is no longer in the log.
+_LIFE_OF_PROCESS = ("WAL Checkpoint Start", "update wal level", "TSClose")
 _END = "End of log\n"
 READ_LAST_CHECKPOINTS = _READ_FILES.format(files=1, words="WAL Checkpoint|Recover start") + " | tail -n 3"
 
@@ -83,6 +93,15 @@ class Event:
 
 
 @dataclass(frozen=True)
+class Kill:
+    """The end of a process that may have had `ts.wal.wal_level` 1, and has not closed its store."""
+
+    restarted_at: float
+    is_level_known: bool  # not if the beginning of the process is no longer in the log
+    is_early_release: bool  # by the log; the node may have been upgraded since
+
+
+@dataclass(frozen=True)
 class NodeLog:
     """The events of one node that endanger its replicas."""
 
@@ -92,6 +111,7 @@ class NodeLog:
     needs_checkpoint: bool = False  # whether a range has left since the last one
     recovered_at: float = 0.0  # when the node last ended the replay of its write-ahead log
     is_complete: bool = False  # whether it begins with the creation of the store
+    kills: tuple[Kill, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -144,13 +164,32 @@ def parse_events(output: str) -> NodeLog | None:
             departed = []
         elif event.text.startswith("getEntityIdByPTag"):
             risky_starts += [] if is_harmless else [Event(event.at, "devices had been deleted", event.span)]
-        else:
+        elif not event.text.startswith(_LIFE_OF_PROCESS):
             failed_writes.append(Event(event.at, event.text.partition(",")[0], receiving))
     latest = [event for _line, event in _parse_lines(summary)]
     received = tuple(event for event in latest if event.span.table_id)
     recovered_at = max((event.at for event in latest if not event.span.table_id), default=0.0)
     is_complete = any(event.text.startswith("Make directory") for event in latest)
-    return NodeLog(tuple(failed_writes), tuple(risky_starts), received, bool(departed), recovered_at, is_complete)
+    kills = tuple(_find_kills(history))
+    return NodeLog(
+        tuple(failed_writes), tuple(risky_starts), received, bool(departed), recovered_at, is_complete, kills
+    )
+
+
+def _find_kills(history: str) -> t.Iterator[Kill]:
+    """Yield the kills. Each process begins with a level at which a kill loses nothing, and logs when it gets another."""
+    is_at_risk = False
+    is_level_known = False
+    is_early_release = False
+    for line, event in _parse_lines(history):
+        if event.text.startswith("Recover start"):
+            if is_at_risk:
+                yield Kill(event.at, is_level_known, is_early_release)
+            is_at_risk = False
+            is_early_release = bool(_HARMLESS_RECOVERY.search(line))
+        elif event.text.startswith(_LIFE_OF_PROCESS):
+            is_level_known = event.text.startswith("update wal level")
+            is_at_risk = event.text.startswith(("update wal level to 1", "WAL Checkpoint Start"))
 
 
 def parse_transfers(output: str) -> list[Transfer] | None:

@@ -13,7 +13,6 @@ from tests.e2e.replicas.schedule import Schedule
 from tests.e2e.replicas.wrong_values import kill_and_await_restart
 from tests.support.kind.controller_image import build_python_image
 from tests.support.kind.kindlab import IMAGE, KWBASE, is_ready, temporary_place, until
-from tests.support.kind.lostnodes import kill_container
 
 pytestmark = [
     pytest.mark.thorough,
@@ -84,6 +83,8 @@ def test_backup_and_alert_know_of_a_lost_write_after_a_restart(place, tmp_path):
 
     assert LOST_WRITE in site.must_play("restart")
     assert "stays, because it may have rows" in site.must_play("backup", **backup)
+    restored = site.must_play("restore", backup_location=backup["backup_location"], restore_databases=f"{NAME}=copy")
+    assert "not restored: perhaps the last rows from before a crash" in restored
     has_succeeded, output = site.run(site.build_command("status", alert=True))
     assert (has_succeeded, LOST_WRITE in output) == (False, True)
 
@@ -113,21 +114,29 @@ def test_scheduled_backups_know_of_a_lost_write_after_a_change_of_durability(pla
 def test_kept_volumes_know_of_a_lost_write(place):
     site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, deletion_protection=False)
     lose_last_write(site)
-    assert LOST_WRITE in site.must_play("remove")
+    site.must_play("remove")
     assert LOST_WRITE in site.must_play("deploy")
     assert site.check_replicas()["answer"] == "unknown"
     site.accept_values()
     assert site.check_replicas()["answer"] == "equal"
 
 
-def test_deploy_remembers_the_crash_of_a_pod_that_it_recreates(place):
+def test_clean_stops_raise_no_alarm_but_the_crash_of_a_deleted_pod_does(place):
     site = Site(place, IMAGE, seed=1, replicas=1, single_node=True)
     pod = f"{NAME}-0"
-    for _crash in range(3):  # each time, the kubelet waits longer before it starts the container
-        kill_and_await_restart(site, pod)
-    site.accept_values()
-    site.readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
-    kill_container(place.get("pod", pod))
-    until("the pod is down", lambda: not is_ready(place.get("pod", pod)), 60, 0.5)
-    output = site.must_play("deploy")
-    assert ("recreating it" in output, LOST_WRITE in output) == (True, True)
+    with site.readings.writing():
+        for playbook in ("restart", "stop", "start"):
+            assert LOST_WRITE not in site.must_play(playbook)
+    assert (site.check_replicas()["answer"], site.readings.find_wrong_devices()) == ("equal", [])
+
+    lose_last_write(site)
+    place.kubectl("delete", "pod", pod)
+    until("a new pod is ready", lambda: (new := place.get("pod", pod)) and is_ready(new), 300, 1)
+    site.await_calm()
+    assert site.check_replicas()["crashes"]
+
+
+def test_restart_reports_a_kill_at_the_end_of_the_grace_period(place):
+    site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, termination_grace_period=6)
+    with site.readings.writing():
+        assert LOST_WRITE in site.must_play("restart")

@@ -31,6 +31,12 @@ class SeriesLog:
             self.add("ts_vgroup.cpp:1856", f"getEntityIdByPTag failed, table id[{table}]")
         return self.add("ts_engine.cpp:2445", "Recover success.")
 
+    def gets_wal_level(self, level):
+        return self.checkpoints().add("ts_engine.cpp:2407", f"update wal level to {level}")
+
+    def closes(self):
+        return self.add("db.cpp:1289", "TSClose").checkpoints()
+
     def begins_checkpoint(self):
         return self.add("ts_engine.cpp:1427", "WAL Checkpoint Start.")
 

@@ -135,7 +135,11 @@ class SeriesWorld(LivingWorld):
         """Apply an object. A ConfigMap keeps the entries that another manager has patched in."""
         if obj["kind"] == "ConfigMap" and "data" in obj:
             stored = self.objects.get(("ConfigMap", obj["metadata"]["name"]), {}).get("data", {})
-            patched = {key: stored[key] for key in stored if key.startswith(("findings", "doubtful", "wrong-values"))}
+            patched = {
+                key: stored[key]
+                for key in stored
+                if key.startswith(("findings", "doubtful", "crashes", "wrong-values"))
+            }
             obj = {**obj, "data": {**patched, **obj["data"]}}
         return super().apply(obj, dry_run=dry_run)
 

@@ -64,7 +64,7 @@ def remove_old_backups(
         check_mode: Only name those that would go if `new_backup` were complete.
         only_steps: Remove nothing but the steps that have led to `new_backup`.
         unchecked_starts: Unix times since which values may be wrong. Backups from before them stay.
-        crashes: Unix times at which the last write may have been lost. Backups that may have its rows stay too.
+        crashes: Unix times before which the last write may have been lost. Backups that may have its rows stay too.
         suspect_periods: Of the cluster. Backups from these times count as having faults.
     """
     removed = []
@@ -89,7 +89,9 @@ def remove_old_backups(
                 )
                 continue
             if crash := around_crashes.get(backup.folder):
-                warn(f"backup {backup.name} stays, because it may have rows that a crash at {format_utc(crash)} lost.")
+                warn(
+                    f"backup {backup.name} stays, because it may have rows that a crash before {format_utc(crash)} lost."
+                )
                 continue
             if _is_protected(destination, backup):
                 warn(f"backup {backup.name} stays for up to a week, because of an unfinished restore or a rollback.")
@@ -144,7 +146,7 @@ def _find_outdated_backups(
 def _select_backups_before(backups: list[Summary], new: Summary, moments: t.Sequence[float]) -> dict[str, float]:
     """Return the last complete backup before each start or crash, and the oldest one, by folder with that moment.
 
-    Only a node's latest start or crash is known. The oldest backup is from before its earlier ones too.
+    The database tells only the latest start of a node. The oldest backup is from before its earlier ones too.
     """
     complete = [each for each in backups if _is_comparable(each, new) and not (each.reaches or each.faults)]
     selected = {}
@@ -163,7 +165,7 @@ def _select_backups_around(backups: list[Summary], new: Summary, crashes: t.Sequ
     selected = _select_backups_before(backups, new, crashes)
     whole = [each for each in backups if _is_comparable(each, new) and each.finished and not each.reaches]
     for crash in crashes:
-        # Kubernetes tells the time in whole seconds.
+        # The time is stored in whole seconds.
         complete_since = [each.seconds for each in whole if each.seconds >= crash + 1 and not each.faults]
         last = min(complete_since, default=math.inf)
         selected |= {each.folder: crash for each in whole if crash < find_end_time(each) and each.seconds <= last}

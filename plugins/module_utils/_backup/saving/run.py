@@ -13,7 +13,7 @@ from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
 from ..._common.wording import user_option_name
-from ..._engine.doubtful_crashes import warn_of_crashes
+from ..._engine.doubtful_crashes import describe_lost_rows, warn_of_crashes
 from ..._engine.suspect_periods import SuspectPeriod
 from ..format import backup_files, identity, retention, suspect_backups
 from ..format.backup_files import Backup, mark_as_begun
@@ -189,6 +189,7 @@ def _make_one_backup(
     def mark_suspect_tables(new: Backup) -> None:
         read_logs(new)
         new.catalogue.left_out.update(suspect_backups.describe_suspect_tables(new, logs.periods))
+        new.catalogue.left_out.update(describe_lost_rows(logs.crashes))
 
     def remove_older(new: Backup) -> BackupResult:
         removed = retention.remove_old_backups(

@@ -33,7 +33,7 @@ from ..state.doubtful_crashes import find_lossy_crashes, list_doubtful_crashes
 from ..state.engine_health import EngineHealth
 from ..state.observed import Observed
 from ..state.pods import container_start_time, is_pod_ready, may_database_be_running, restart_count_of
-from ..state.replica_check import Coverage, NodeRisk, ReplicaCheck, add_stored_findings
+from ..state.replica_check import Answer, Coverage, NodeRisk, ReplicaCheck, add_stored_findings
 from .context import Context
 from .pod_scripts import run_in_each_pod
 
@@ -88,7 +88,7 @@ def check_replicas(
     crashes = list_doubtful_crashes(observed, layout, logs)
     check = replace(check, crashes=tuple(crashes), ended_findings=(*accepted, *of_dropped_tables))
     if stores_findings:
-        _store_findings(ctx, check, notes_starts=bool(ctx.spec.backup_schedule) and not is_repeated)
+        _store_findings(ctx, check, logs, notes_starts=bool(ctx.spec.backup_schedule) and not is_repeated)
     return check
 
 
@@ -108,23 +108,6 @@ def check_logs_briefly(ctx: Context, *, stores_findings: bool) -> ReplicaCheck |
         if health and not health.assess_replication(ctx.observed).unavailable:
             return check_replicas(ctx, 0, stores_findings=stores_findings, is_for_backups=True)
     return None
-
-
-def store_doubtful_crashes(ctx: Context) -> None:
-    """Store the crashes that may have lost a write. Call this before pods or the durability change.
-
-    If the logs cannot be read, every crash counts.
-    """
-    observed = ctx.observed
-    if not (ctx.profile.has_time_series and observed.initialized):
-        return
-    crashes = set(find_lossy_crashes(observed).values())
-    stored = set(replica_findings.read_stored_crashes(observed))
-    if crashes <= stored:
-        return
-    check = check_logs_briefly(ctx, stores_findings=True)
-    if check is None or not check.logged_nodes:
-        _store_entries(ctx, replica_findings.build_entry_of_crashes(ctx.observed, sorted(crashes | stored)))
 
 
 def check_replicas_once(ctx: Context, seconds: float | None = None) -> ReplicaCheck:
@@ -243,19 +226,17 @@ def _count(
         return Comparison(error=error.text)
 
 
-def _store_findings(ctx: Context, check: ReplicaCheck, *, notes_starts: bool) -> None:
-    lasting = replica_damage.omit_disputed(check.findings)
-    entries = replica_findings.build_changed_entries(ctx.observed, lasting, check.ended_findings)
-    entries.update(replica_findings.build_entry_of_crashes(ctx.observed, check.crashes))
-    if notes_starts:
-        entries.update(replica_findings.build_entry_of_checked_starts(ctx.observed, check.logged_nodes))
-    _store_entries(ctx, entries)
-
-
-def _store_entries(ctx: Context, entries: t.Mapping[str, str | None]) -> None:
-    """Write entries into the journal's ConfigMap. An account that may only read goes without."""
+def _store_findings(ctx: Context, check: ReplicaCheck, logs: t.Mapping[int, NodeLog], *, notes_starts: bool) -> None:
+    """Store the findings if they have changed. An account that may only read goes without."""
     names = ctx.names
     configmaps = ctx.observed.objects["ConfigMap"]
+    lasting = replica_damage.omit_disputed(check.findings)
+    entries = replica_findings.build_changed_entries(ctx.observed, lasting, check.ended_findings)
+    disproved = find_lossy_crashes(ctx.observed, logs).values() if check.answer is Answer.EQUAL else ()
+    harmless = [crash for own in disproved for crash in own]
+    entries.update(replica_findings.build_entries_of_crashes(ctx.observed, check.crashes, harmless))
+    if notes_starts:
+        entries.update(replica_findings.build_entry_of_checked_starts(ctx.observed, check.logged_nodes))
     if not entries or ctx.call.check or names.journal not in configmaps:
         return
     with suppress(KubeError):

@@ -35,13 +35,7 @@ def recreate_pod_that_failed_before_run(ctx: Context, verdict: Verdict) -> bool:
         return False
     uid = pod["metadata"]["uid"]
     # A pod with another uid is already the new one. It seems older than the run if this machine's clock is ahead.
-    if ctx.handover.replaced.setdefault(f"{verdict.pod}/retry", uid) != uid:
-        return False
-    from .replica_check import store_doubtful_crashes  # a settled run does not need it
-
-    ctx.refresh_pods()
-    store_doubtful_crashes(ctx)
-    if not _delete_pod_if_allowed(ctx, pod):
+    if ctx.handover.replaced.setdefault(f"{verdict.pod}/retry", uid) != uid or not _delete_pod_if_allowed(ctx, pod):
         return False
     reason = verdict.never
     ctx.report_progress(f"pod {verdict.pod} cannot start ({reason}); recreating it, in case the cause has been fixed")

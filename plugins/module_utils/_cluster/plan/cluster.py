@@ -40,13 +40,7 @@ from . import (
     store_place,
 )
 from .deferred import list_deferred_steps
-from .durability import (
-    plan_durability,
-    plan_uncompared_change,
-    warn_of_overriding_settings,
-    warn_of_release,
-    warn_of_short_grace_period,
-)
+from .durability import plan_durability, plan_uncompared_change, warn_of_overriding_settings, warn_of_release
 from .headline import format_headline
 from .idle_options import warn_of_idle_options
 from .interrupted import find_interrupted_step, join_with_interrupted_step, plan_interrupted_step
@@ -226,7 +220,6 @@ def _list_warnings(
         warnings += warn_of_release(spec, observed)
         warnings += warn_of_idle_options(spec, observed, steps)
         warnings += warn_of_overriding_settings(spec, observed)
-        warnings += warn_of_short_grace_period(spec)
     return [*warnings, *describe_pods_that_lost_their_data(observed).values()]
 
 

@@ -11,9 +11,7 @@ from ..._common.errors import InputError, Reason, Refusal
 from ..._common.wording import user_option_name
 from ..._engine import durability
 from ..._engine.durability import ATOMICITY, AUTO, DEFAULT_LEVEL, SAFE_AT_LEVEL_1, SETTINGS, SYNC_FILES, WAL_LEVEL, Mode
-from ..._engine.profiles import PROFILES
 from ..spec.operation_names import OperationName
-from ..spec.options import BY_NAME
 from ..spec.spec import Spec
 from ..state import power_failure
 from ..state.journal import Journal
@@ -150,18 +148,6 @@ def warn_of_overriding_settings(spec: Spec, observed: Observed) -> list[str]:
         "failure may lose time series. To be safe, remove it and run deploy."
         for name, value in declared.items()
         if durability.voids_durability(name, value) or (name in safe and str(value).lower() != safe[name])
-    ]
-
-
-def warn_of_short_grace_period(spec: Spec) -> list[str]:
-    """Return a warning if restarts may kill the nodes. The record of such a kill goes with its pod."""
-    is_too_short = spec.termination_grace_period < spec.pre_stop_seconds + durability.DRAIN_SECONDS
-    if not (is_too_short and PROFILES[spec.engine].has_time_series):
-        return []
-    advised = spec.pre_stop_seconds + BY_NAME["termination_grace_period"].default
-    return [
-        f"{spec.name}: {user_option_name('termination_grace_period')} leaves the nodes too little time to drain. A restart "
-        f"may kill them, and lose rows of time series unnoticed. Set it to {advised}, and run deploy."
     ]
 
 

@@ -15,7 +15,6 @@ from ..._engine.errors import EngineError
 from ..._engine.release_pairs import parse_release_in_tag
 from ..._kube.errors import KubeError
 from ..context.context import CallTimeOver, Context
-from ..context.replica_check import store_doubtful_crashes
 from ..plan import kept_options
 from ..plan.plan import Plan
 from ..plan.rollout import list_outdated_pods
@@ -158,8 +157,6 @@ def _run_step_batch(task: Task, ctx: Context, plan: Plan, batch: t.Sequence[Step
     # A pause prevents the next disruption, but no step that ends one, or returns to a release that works.
     if step.has(Trait.DISRUPTIVE) and step.kind != Kind.ROLLBACK and not rollback.find_rollback_of_this_run(ctx):
         ctx.guard.check()
-    if step.has(Trait.DISRUPTIVE) or (plan.has_writing_steps and not handover.steps):
-        store_doubtful_crashes(ctx)
     journal_entries.record_step_start_in_journal(task, ctx, plan, step)
     handover.record_step_start(step.id)
     LOGGER.debug("step %s begins", step.id)

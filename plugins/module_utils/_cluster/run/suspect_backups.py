@@ -16,6 +16,7 @@ from ..._backup.storage.bucket import S3_ARGS
 from ..._backup.storage.destination import split_off_backup_folder
 from ..._common.errors import TaskError
 from ..._common.wording import pluralize
+from ..._engine.doubtful_crashes import warn_of_crashes
 from ..._engine.series_log import may_mix_devices
 from ..._engine.suspect_periods import SuspectPeriod
 from ..context.context import Context
@@ -42,6 +43,8 @@ def mark_backups_before_removal(ctx: Context, plan: Plan, options: Options) -> P
         periods = replica_findings.list_suspect_periods(ctx.observed, check.findings, check.ended_findings)
     if ctx.profile.has_time_series:
         plan = plan.with_early_warnings(_warn_of_unread_logs(ctx.observed, check))
+    crashes = check.crashes if check else replica_findings.read_stored_crashes(ctx.observed)
+    plan = plan.with_early_warnings(warn_of_crashes(ctx.names.name, crashes, is_data_kept=ctx.spec.volumes == "retain"))
     return plan.with_early_warnings(_mark_backups(ctx, state, options, periods) if periods else [])
 
 

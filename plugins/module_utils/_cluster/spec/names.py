@@ -32,7 +32,6 @@ AT_WORK = f"{MANAGER}/at-work"  # on the lock's Lease: what the run that holds i
 RUN = f"{MANAGER}/run"  # on helper pods: the run that created them
 CLUSTER_ID = f"{MANAGER}/cluster-id"  # on claims and volumes, because they outlive the journal
 LAST_RELEASE = f"{MANAGER}/last-release"  # on a local volume, or else a claim: the release that last ran on it
-CRASHES = f"{MANAGER}/doubtful-crashes"  # in the same place, after a removal: when a last write may have been lost
 STORE_IDENTITY = f"{MANAGER}/fingerprint"  # on claims and volumes: whose data they have (cluster, node, store, time)
 STORE = f"{MANAGER}/store"  # the same in the format of earlier releases, which only had the node
 RETIRED = f"{MANAGER}/retired"  # on volumes and claims: when their node left; no other node may use their data

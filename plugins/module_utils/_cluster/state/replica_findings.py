@@ -20,9 +20,7 @@ from ..._engine.findings import (
 from ..._engine.release_pairs import parse_build
 from ..._engine.series_log import may_mix_devices
 from ..._engine.suspect_periods import SuspectPeriod
-from ..spec.names import CRASHES, annotations_of
 from .observed import Observed
-from .volumes import is_retired
 
 
 def _read_configmap(observed: Observed) -> dict[str, str]:
@@ -43,13 +41,17 @@ def read_accepted_time(observed: Observed) -> float:
 
 
 def read_stored_crashes(observed: Observed) -> list[float]:
-    stores = (*observed.volumes.values(), *observed.claims.values())
-    notes = [annotations_of(store).get(CRASHES, "") for store in stores if not is_retired(store)]
-    return doubtful_crashes.read_crashes(_read_configmap(observed), observed.at.timestamp(), notes)
+    return doubtful_crashes.read_crashes(_read_configmap(observed), observed.at.timestamp())
 
 
-def build_entry_of_crashes(observed: Observed, crashes: t.Sequence[float]) -> dict[str, str | None]:
-    return doubtful_crashes.build_changed_entry(_read_configmap(observed), crashes)
+def read_time_of_settled_crashes(observed: Observed) -> float:
+    return doubtful_crashes.read_settled_time(_read_configmap(observed), observed.at.timestamp())
+
+
+def build_entries_of_crashes(
+    observed: Observed, doubtful: t.Sequence[float], harmless: t.Sequence[float]
+) -> dict[str, str | None]:
+    return doubtful_crashes.build_changed_entries(_read_configmap(observed), doubtful, harmless)
 
 
 def list_nodes_that_may_have_extra_rows(observed: Observed) -> set[int]:

@@ -36,7 +36,7 @@ from . import hardening, login_secrets
 from .helper_pods import is_own_helper_pod
 from .objects import wait_until_deleted
 from .part import Part
-from .volumes import last_release, notes, old_stores
+from .volumes import last_release, old_stores
 from .volumes.directories import DataDirectory, refuse_missing_helper_image
 
 _TABLES = "SELECT table_id, database_name, name FROM {}.tables WHERE state != 'DROP' LIMIT ALL"
@@ -113,7 +113,6 @@ def delete_statefulset(ctx: Context, step: Step) -> None:
         hardening.make_rows_durable(ctx)
     if ctx.spec.volumes == "retain":
         last_release.record_last_release(ctx)
-    notes.pass_on_crashes(ctx)
     options = mask_env_secrets({**ctx.spec.options_to_record(), "image": ctx.spec.image})
     journal = ctx.observed.journal.begin_operation(OperationName.REMOVE, ctx.call.who, format_utc(), options=options)
     ctx.write_journal(replace(journal, recreate={}))

@@ -20,7 +20,6 @@ import typing as t
 from ..._common.errors import Reason, TaskError
 from ..._common.times import format_utc
 from ..._common.wording import pluralize
-from ..._engine.durability import DRAIN_SECONDS
 from ..context.context import Context
 from ..context.replica_check import check_logs_briefly
 from ..context.waiting import wait_until_done
@@ -42,6 +41,9 @@ from .remove import check_no_backup_runs
 from .rollout import restart_gates, statefulset
 from .rollout.restart_gates import check_no_unrequested_template_changes
 from .wait_for_replicas import wait_for_replicas
+
+# Seconds in which a node completes its statements (server.shutdown.query_wait, 10 s) and begins to hand over its leases (5 s).
+DRAIN_SECONDS = 15
 
 
 def gates_before_stop(ctx: Context, step: RestartStep) -> list[Gate]:

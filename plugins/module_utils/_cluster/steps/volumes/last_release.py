@@ -4,9 +4,11 @@
 
 from __future__ import annotations
 
+from ...._common.types import Object
 from ...._common.wording import user_option_name
 from ...._engine.profiles import Version, parse_version
 from ...._engine.release_pairs import Ability, describe_known_failures, parse_build, parse_release_in_tag
+from ...._kube.errors import suppress_http_status
 from ...context.context import Context
 from ...context.gate_checks import refuse_failed_gates
 from ...gates.gate import Gate
@@ -16,15 +18,24 @@ from ...spec.names import LAST_RELEASE, annotations_of
 from ...state.releases import find_release_of_image, format_version, images_by_pod, running_releases
 from ...state.volumes import is_retired
 from ..rollout.release_gates import find_time_series
-from .notes import list_stores, write_note
 
 _GATE = "series_readable"
+
+
+def _list_stores(ctx: Context) -> list[Object]:
+    return list((ctx.observed.volumes if ctx.spec.storage == "local" else ctx.observed.claims).values())
 
 
 def record_running_releases(ctx: Context) -> None:
     """Note on the store of each serving pod the release that it runs."""
     for store, release in find_unrecorded_releases(ctx.spec, ctx.observed):
-        write_note(ctx, store, LAST_RELEASE, release)
+        _note_release(ctx, store, release)
+
+
+def _note_release(ctx: Context, store: Object, release: str | None) -> None:
+    patch = {"metadata": {"annotations": {LAST_RELEASE: release}}}
+    with suppress_http_status(403, 404):  # neither an upgrade nor a removal needs this right
+        ctx.client.patch(store["kind"], store["metadata"]["name"], store["metadata"].get("namespace"), patch)
 
 
 def record_last_release(ctx: Context) -> None:
@@ -40,8 +51,9 @@ def record_last_release(ctx: Context) -> None:
     elif not release:  # an earlier note still holds
         ctx.warn(f"no node tells the release of {ctx.observed.image}. Deploy no older one on the kept volumes.")
         return
-    for store in list_stores(ctx):
-        write_note(ctx, store, LAST_RELEASE, release)
+    for store in _list_stores(ctx):
+        if annotations_of(store).get(LAST_RELEASE) != release:
+            _note_release(ctx, store, release)
 
 
 def _find_last_release(ctx: Context) -> Version | None:
@@ -49,7 +61,7 @@ def _find_last_release(ctx: Context) -> Version | None:
     observed = ctx.observed
     if observed.statefulset is not None or not ctx.profile.has_time_series:
         return None
-    stores = [store for store in list_stores(ctx) if not is_retired(store)]
+    stores = [store for store in _list_stores(ctx) if not is_retired(store)]
     known = [parse_version(annotations_of(store).get(LAST_RELEASE)) for store in stores]
     if stores and observed.initialized:
         images = {*images_by_pod(observed).values(), (observed.options_in_force or {}).get("image")}

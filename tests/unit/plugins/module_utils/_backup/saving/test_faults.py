@@ -12,6 +12,9 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.format import backup_files, table_csv
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.options import BackupOptions
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring import choice
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.restoring.restore import (
+    format_not_restored_warnings,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving import planning, run, take
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.saving.faults import LogCheck
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._backup.schema.catalogue import NO_PAST
@@ -147,10 +150,18 @@ def test_last_backup_before_a_lost_write_stays_until_the_values_are_accepted(dir
         return run.make_backup(directory, database.open_session, options, print, check_logs=lambda: logs)
 
     stays, lost_write = back_up_with_journal().warnings
-    assert stays.startswith(f"backup {good.name} stays, because it may have rows that a crash at")
+    assert stays.startswith(f"backup {good.name} stays, because it may have rows that a crash before")
     assert "Lost last write" in lost_write
     entries["wrong-values-accepted-until"] = format_utc(good.seconds + 1)
     assert (back_up_with_journal().warnings, len(read_all_backups(directory))) == ([], 1)
+
+
+def test_backup_after_a_lost_write_names_it_and_is_still_complete(directory, database):
+    back_up(directory, database, check_logs=partial(LogCheck, crashes=[60.0]))
+    [saved] = read_all_backups(directory)
+    warning = " ".join(format_not_restored_warnings(saved.catalogue.left_out))
+    assert "from before a crash (a node started again at 1970-01-01T00:01:00Z" in warning
+    assert saved.summary.faults == {}
 
 
 def test_backups_stay_from_a_crash_until_one_has_seen_equal_counts(directory, database):
