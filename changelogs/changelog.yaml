@@ -1000,14 +1000,14 @@ releases:
         directories again when ``confirm`` is the cluster's id.
       - Local volumes and claims record the release that runs on them. The first ``deploy``
         adds that to existing clusters, without a restart.
-      - On KWDB 3.2.1 with durability ``sync``, runs warn and the alert fails if a
-        crash may have lost the last write in all replicas. Retention keeps the backups
-        that may have these rows until you accept the values.
       - On releases of KWDB after 3.2.1, ``stop``, ``remove`` and offline upgrades
         wait up to a minute for frequent checkpoints. Before, the killed nodes could
         mix up devices if some had just been deleted or moved. A start, upgrade or
         rollback now checks the replicas at its end.
       - Runs that archive a local directory print where its data is.
+      - Runs warn and the alert fails if a crash may have lost the last writes in
+        all replicas. Retention keeps the backups that may have these rows until you
+        accept the values.
       - The dashboard shows processors, memory and the age of the last backup.
       - The report and the live page show damaged stores and a shortage of memory
         maps, and advise the same commands as ``status``.
@@ -1068,4 +1068,4 @@ releases:
     - 1.6.0-values.yml
     - 1.6.0-variables.yml
     - 1.6.0.yml
-    release_date: '2027-01-08'
+    release_date: '2027-01-09'

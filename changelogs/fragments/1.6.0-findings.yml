@@ -1,7 +1,7 @@
 minor_changes:
   - kaiwudb_cluster_info - returns ``findings``, the problems and hints of a cluster with their severity, facts and remedies.
   - The report and the live page show damaged stores and a shortage of memory maps, and advise the same commands as ``status``.
-  - On KWDB 3.2.1 with durability ``sync``, runs warn and the alert fails if a crash may have lost the last write in all replicas.
+  - Runs warn and the alert fails if a crash may have lost the last writes in all replicas.
     Retention keeps the backups that may have these rows until you accept the values.
 bugfixes:
   - While a new CA was not yet in use, the report and the live page advised ``finalize``, which locks out clients that lack the new

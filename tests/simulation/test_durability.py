@@ -60,7 +60,7 @@ def mode_of(world):
         (JOURNALED, {"image": "kwdb/kwdb:3.3.0"}, "sync", "journal was not tested with KWDB 3.3.0"),
         (JOURNALED, {"image": "kwdb/kwdb:3.3.0", "durability": "journal"}, "journal", "a power failure may lose rows"),
         (JOURNALED, {"image": "kwdb/kwdb:3.2.1", "durability": "journal"}, "journal", "Use KWDB 3.2.2."),
-        (JOURNALED, {"image": "kwdb/kwdb:3.2.1"}, "sync", "loses its last write"),
+        (JOURNALED, {"image": "kwdb/kwdb:3.2.1"}, "sync", "can lose the writes of its last minute"),
         (JOURNALED, {"single_replica": True}, "sync", "the data has no copies"),
         (JOURNALED, {"durability": "sync"}, "sync", "a sync takes 2.0 ms, which allows about 500 rows a second"),
         (JOURNALED, {"profile": "trial"}, "fast", "durability is fast"),

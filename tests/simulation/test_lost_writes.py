@@ -78,7 +78,7 @@ def test_crashes_with_equal_counts_between_them_raise_no_alarm(sound_world):
         assert WARNING not in " ".join(result["warnings"])
 
 
-@pytest.mark.parametrize(("volumes", "advice"), [("retain", "Let the devices"), ("wipe", "Keep the backups")])
+@pytest.mark.parametrize(("volumes", "advice"), [("retain", "Repeat all writes"), ("wipe", "Keep the backups")])
 def test_removal_of_a_cluster_with_backups_warns_of_the_crash(world, tmp_path, volumes, advice):
     options = {"deletion_protection": False, "volumes": volumes}
     removal = run_once(world, RemovalTask, options, backup_options={"location": str(tmp_path)})

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tells the starts of nodes that no check has looked at.
 
-A node that starts after a crash may mix up devices or lack its last write, and only its log and its pod show that. A
-scheduled backup can read neither, but SQL tells it when each node has started. So the journal's ConfigMap notes up to
+A node that starts after a crash may mix up devices or lack its last write, and only its log shows that. A
+scheduled backup cannot read logs, but SQL tells it when each node has started. So the journal's ConfigMap notes up to
 which start all logs have been read.
 """
 

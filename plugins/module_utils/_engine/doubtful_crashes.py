@@ -19,7 +19,7 @@ _HARMLESS_KEY = "crashes-harmless-until"
 _MOST_STORED = 100  # the last ones
 _MOST_NAMED = 5
 _PAGE = "docs/en/known-issues.md, Lost last write"
-_SEND_AGAIN = "Let the devices send the rows of the two minutes before each crash again, and accept the values"
+_SEND_AGAIN = "Repeat all writes and restores of the two minutes before each crash, and accept the values"
 _KEEP_BACKUPS = "Keep the backups from around that time, because later ones may lack these rows too"
 
 
@@ -54,7 +54,7 @@ def describe_lost_rows(crashes: t.Sequence[float]) -> dict[str, str]:
 
 
 def _name_times(crashes: t.Sequence[float]) -> str:
-    return join_first_few(list(map(format_utc, crashes)), _MOST_NAMED)
+    return join_first_few([format_utc(crash) for crash in reversed(crashes)], _MOST_NAMED)
 
 
 def describe_crashes(crashes: t.Sequence[float], advice: str = _SEND_AGAIN) -> str:

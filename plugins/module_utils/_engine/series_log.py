@@ -2,13 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the log of the time series engine tells about a node's replicas. Pure.
 
-The log shows three faults of the database that leave no other trace (docs/en/known-issues.md):
+The log shows four faults of the database that leave no other trace (docs/en/known-issues.md):
 
 - A node cannot write a range that it has received. It goes on with an empty replica.
 - A node starts with a write-ahead log that has rows of devices which are gone, because their range has left or somebody
   has deleted them. It may give these rows to other devices, also to those of other tables. A dropped table counts too,
   because the engine keeps it until `gc.ttlseconds` have passed.
 - A node of an early release is killed while `ts.wal.wal_level` is 1. It loses its last write.
+- A node cannot parse its write-ahead log at a start, and discards it with all rows since the last checkpoint.
 
 The scripts run in a pod, with the store as $1. They print only the lines that matter, because a log has many megabytes.
 """
@@ -49,7 +50,7 @@ _SELECT_EVENTS = r"""awk '
 /Recover start/ { printf "%s%s%s\n", covered, recent, $0; covered = recent = ""; recovering = 1; split("", seen) }
 /WAL Checkpoint Start/ && !has_run { print }
 /WAL Checkpoint Start|Recover start/ { has_run = 1 }
-/update wal level/ { print }
+/update wal level|^E.*Now [Rr]eset (ALL )?WAL/ { print }
 /TSClose/ { closing = $0 }
 /WAL Checkpoint Complete/ && closing != "" { print closing; closing = "" }
 /Recover start/ { closing = "" }
@@ -62,6 +63,7 @@ _SELECT_EVENTS = r"""awk '
 END { if (NR) { printf "%s%s", covered, recent; print "End of log"; print created; print recovered; for (n in received) print received[n] } }'"""
 # The script prints a checkpoint only if it is the first sign of a process whose start is no longer in the log.
 _LIFE_OF_PROCESS = ("WAL Checkpoint Start", "update wal level", "TSClose")
+_DISCARDED_WAL = re.compile("Now [Rr]eset (ALL )?WAL")
 _END = "End of log\n"
 READ_LAST_CHECKPOINTS = _READ_FILES.format(files=1, words="WAL Checkpoint|Recover start") + " | tail -n 3"
 
@@ -112,6 +114,7 @@ class NodeLog:
     recovered_at: float = 0.0  # when the node last ended the replay of its write-ahead log
     is_complete: bool = False  # whether it begins with the creation of the store
     kills: tuple[Kill, ...] = ()
+    wal_discarded_at: tuple[float, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -147,6 +150,7 @@ def parse_events(output: str) -> NodeLog | None:
         return None
     failed_writes = []
     risky_starts = []
+    discarded = []
     departed: list[Span] = []
     receiving = Span(0)
     is_harmless = False
@@ -164,15 +168,23 @@ def parse_events(output: str) -> NodeLog | None:
             departed = []
         elif event.text.startswith("getEntityIdByPTag"):
             risky_starts += [] if is_harmless else [Event(event.at, "devices had been deleted", event.span)]
+        elif _DISCARDED_WAL.search(event.text):
+            discarded.append(event.at)
         elif not event.text.startswith(_LIFE_OF_PROCESS):
             failed_writes.append(Event(event.at, event.text.partition(",")[0], receiving))
     latest = [event for _line, event in _parse_lines(summary)]
     received = tuple(event for event in latest if event.span.table_id)
     recovered_at = max((event.at for event in latest if not event.span.table_id), default=0.0)
     is_complete = any(event.text.startswith("Make directory") for event in latest)
-    kills = tuple(_find_kills(history))
     return NodeLog(
-        tuple(failed_writes), tuple(risky_starts), received, bool(departed), recovered_at, is_complete, kills
+        tuple(failed_writes),
+        tuple(risky_starts),
+        received,
+        bool(departed),
+        recovered_at,
+        is_complete,
+        kills=tuple(_find_kills(history)),
+        wal_discarded_at=tuple(discarded),
     )
 
 

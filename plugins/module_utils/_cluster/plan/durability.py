@@ -153,8 +153,8 @@ def warn_of_overriding_settings(spec: Spec, observed: Observed) -> list[str]:
 
 def warn_of_lost_last_write(spec: Spec, releases: t.Iterable[tuple[int, ...]]) -> list[str]:
     return [
-        f"{spec.name}: with durability sync, a node of KWDB {format_version(release)} loses its last write if it is "
-        f"killed. Use KWDB {format_version(SAFE_AT_LEVEL_1)} or later."
+        f"{spec.name}: with durability sync, a node of KWDB {format_version(release)} can lose the writes of its last "
+        f"minute if it is killed. Use KWDB {format_version(SAFE_AT_LEVEL_1)} or later."
         for release in releases
         if release < SAFE_AT_LEVEL_1
     ]

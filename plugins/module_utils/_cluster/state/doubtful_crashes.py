@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Finds the crashes after which equal counts prove nothing, because all replicas may lack the same write. Pure.
 
-With durability `sync`, a crashed node of an early release loses its last write. Counts show that only while the range
-has a replica that has neither crashed nor been copied since.
+With durability `sync`, a crashed node of an early release loses its last write. In any mode, a node may discard its
+write-ahead log. Counts show that only while the range has a replica that has neither crashed nor been copied since.
 """
 
 from __future__ import annotations
@@ -21,18 +21,21 @@ from .replica_findings import read_stored_crashes, read_time_of_settled_crashes
 
 
 def find_lossy_crashes(observed: Observed, logs: t.Mapping[int, NodeLog]) -> dict[int, list[float]]:
-    """Return by node when it has started after crashes that lose the last write, without those that are settled."""
+    """Return by node when it has started after crashes that lose rows, without those that are settled."""
     is_sync = resolve_mode(observed.stored_options.get("durability"), observed.journal) is Mode.SYNC
     releases = {node.id: parse_build(node.build) for node in observed.nodes or ()}
     settled = read_time_of_settled_crashes(observed)
-    crashes: dict[int, list[float]] = {}
+    crashes = {}
     for node, log in logs.items():
         is_early_release = (releases.get(node) or SAFE_AT_LEVEL_1) < SAFE_AT_LEVEL_1
-        for kill in log.kills:
-            start = math.floor(kill.restarted_at)  # as it is stored
-            if (is_early_release or kill.is_early_release) and (is_sync or kill.is_level_known) and start > settled:
-                crashes.setdefault(node, []).append(start)
-    return crashes
+        restarts = [
+            kill.restarted_at
+            for kill in log.kills
+            if (is_early_release or kill.is_early_release) and (is_sync or kill.is_level_known)
+        ]
+        starts = {math.floor(start) for start in (*restarts, *log.wal_discarded_at)}  # as they are stored
+        crashes[node] = sorted(float(start) for start in starts if start > settled)
+    return {node: starts for node, starts in crashes.items() if starts}
 
 
 def list_doubtful_crashes(observed: Observed, layout: Layout, logs: t.Mapping[int, NodeLog]) -> list[float]:

@@ -68,6 +68,16 @@ def test_range_with_a_witness_or_a_settled_crash_is_trusted(case):
     assert list_crashes(**case) == []
 
 
+@pytest.mark.parametrize(
+    "text",
+    ["Recover fail. Now Reset ALL WAL.", "Failed to ReadWALLogFromLastCheckpoint from vgroup : 3, Now reset WAL."],
+)
+def test_discarded_log_is_lossy_in_any_release_and_mode(text):
+    log = SeriesLog(lambda: RESTART).starts().add("ts_engine.cpp:382", text, "E")
+    events = parse_events(log.run_script(build_events_script(20)))
+    assert (find_lossy_crashes(observe("V3.2.2", "fast"), {1: events}), events.failed_writes) == ({1: [RESTART]}, ())
+
+
 def run_in_sync(log, release="3.2.1"):
     return log.starts(release).gets_wal_level(1).checkpoints()
 
