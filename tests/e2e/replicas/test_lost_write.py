@@ -90,8 +90,8 @@ def test_backup_and_alert_know_of_a_lost_write_after_a_restart(place, tmp_path):
 
     readings.send_again(began)
     site.accept_values()
-    site.must_play("backup", **backup)
-    assert len(list(backup["backup_location"].glob("*/*/manifest.json"))) == 1
+    output = site.must_play("backup", **backup)
+    assert ("deleted backup" in output, "stays" in output) == (True, False)
     assert (site.check_replicas()["answer"], readings.find_wrong_devices()) == ("equal", [])
 
 
@@ -142,3 +142,14 @@ def test_restart_reports_a_kill_at_the_end_of_the_grace_period(place):
     with site.readings.writing():
         output = site.must_play("restart")
     assert LOST_WRITE in output or not site.readings.find_wrong_devices()
+
+
+def test_discarded_write_ahead_log_is_reported_in_the_default_mode(place):
+    site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, durability="fast")
+    execute = site.readings.execute
+    execute(f"CREATE TABLE {NAME}.narrow (ts TIMESTAMPTZ NOT NULL, v INT) TAGS (d INT NOT NULL) PRIMARY TAGS (d)")
+    execute(f"INSERT INTO {NAME}.narrow VALUES " + ",".join(f"(1700000000001,1,{device})" for device in range(1, 61)))
+    kill_and_await_restart(site, f"{NAME}-0")
+    if execute(f"SELECT count(*) FROM {NAME}.narrow")[0][0] == 60:
+        pytest.skip("this release can parse its write-ahead log")
+    assert site.check_replicas()["crashes"]
