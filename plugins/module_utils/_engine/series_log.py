@@ -19,7 +19,7 @@ from __future__ import annotations
 import itertools
 import re
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timezone
 
 from .profiles import Version
@@ -99,7 +99,7 @@ class Kill:
     """The end of a process that may have had `ts.wal.wal_level` 1, and has not closed its store."""
 
     restarted_at: float
-    is_level_known: bool  # not if the beginning of the process is no longer in the log
+    is_level_known: bool  # whether the log shows level 1, for this process or the next
     is_early_release: bool  # by the log; the node may have been upgraded since
 
 
@@ -188,20 +188,30 @@ def parse_events(output: str) -> NodeLog | None:
     )
 
 
-def _find_kills(history: str) -> t.Iterator[Kill]:
-    """Yield the kills. Each process begins with a level at which a kill loses nothing, and logs when it gets another."""
+def _find_kills(history: str) -> list[Kill]:
+    """Return the kills. Each process begins with a level at which a kill loses nothing, and logs when it gets another.
+
+    If the beginning of a killed process is no longer in the log, the next one tells its release and level.
+    """
+    kills: list[Kill] = []
     is_at_risk = False
     is_level_known = False
     is_early_release = False
+    follows_kill = False
     for line, event in _parse_lines(history):
         if event.text.startswith("Recover start"):
+            starts_early_release = bool(_HARMLESS_RECOVERY.search(line))
             if is_at_risk:
-                yield Kill(event.at, is_level_known, is_early_release)
+                kills.append(Kill(event.at, is_level_known, is_early_release or starts_early_release))
+            follows_kill = is_at_risk
             is_at_risk = False
-            is_early_release = bool(_HARMLESS_RECOVERY.search(line))
+            is_early_release = starts_early_release
         elif event.text.startswith(_LIFE_OF_PROCESS):
             is_level_known = event.text.startswith("update wal level")
             is_at_risk = event.text.startswith(("update wal level to 1", "WAL Checkpoint Start"))
+            if follows_kill and is_at_risk:
+                kills[-1] = replace(kills[-1], is_level_known=True)
+    return kills
 
 
 def parse_transfers(output: str) -> list[Transfer] | None:

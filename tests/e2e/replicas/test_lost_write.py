@@ -141,7 +141,9 @@ def test_restart_reports_a_kill_at_the_end_of_the_grace_period(place):
     site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, termination_grace_period=6)
     with site.readings.writing():
         output = site.must_play("restart")
-    assert LOST_WRITE in output or not site.readings.find_wrong_devices()
+    if LOST_WRITE not in output and not site.readings.find_wrong_devices():
+        pytest.skip("this release does not lose its last write")
+    assert LOST_WRITE in output
 
 
 def test_discarded_write_ahead_log_is_reported_in_the_default_mode(place):
