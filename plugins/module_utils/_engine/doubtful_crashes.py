@@ -53,6 +53,14 @@ def describe_lost_rows(crashes: t.Sequence[float]) -> dict[str, str]:
     return {"perhaps the last rows from before a crash": why}
 
 
+def describe_unchecked_rows(starts: t.Sequence[float]) -> dict[str, str]:
+    """Return the entry for `left_out` of a backup that is made after these starts, whose logs no check has read."""
+    if not starts:
+        return {}
+    why = f"a node started at {_name_times(sorted(starts))}, and no check had read its log for a crash; see {_PAGE}"
+    return {"perhaps the last rows from before a restart": why}
+
+
 def _name_times(crashes: t.Sequence[float]) -> str:
     return join_first_few([format_utc(crash) for crash in reversed(crashes)], _MOST_NAMED)
 

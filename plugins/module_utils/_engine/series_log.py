@@ -33,6 +33,7 @@ _LAST_RELEASE_THAT_KEEPS_DEVICES_APART = (3, 2, 1)
 # The log names no release. These lines of ts_engine.cpp begin the recovery in 3.0.0, 3.0.1, 3.1.0, 3.2.0 and 3.2.1.
 _HARMLESS_RECOVERY = re.compile(r"ts_engine\.cpp:(1809|1823|2136|2247|2280) ")
 _LAST_HASH = 2**63
+MOST_FILES = 20  # the newest ones of each node, of 10 MB each
 ALL_TABLES = -1  # instead of the id of a table
 
 # The engine begins a new file after 10 MB, and deletes none.
@@ -66,6 +67,14 @@ _LIFE_OF_PROCESS = ("WAL Checkpoint Start", "update wal level", "TSClose")
 _DISCARDED_WAL = re.compile("Now [Rr]eset (ALL )?WAL")
 _END = "End of log\n"
 READ_LAST_CHECKPOINTS = _READ_FILES.format(files=1, words="WAL Checkpoint|Recover start") + " | tail -n 3"
+READ_CHECKPOINTS = (
+    _READ_FILES.format(files=2, words="^E|WAL Checkpoint|Recover start")
+    + r""" | awk '
+/WAL Checkpoint Start|Recover start/ { begun = $0; failed = 0 }
+/Recover start|^E.* ts_engine.cpp:[0-9]+ Failed to/ { failed = 1 }
+/WAL Checkpoint Complete/ && !failed { complete = begun }
+END { print complete; if (NR) print "End of log"; print begun }'"""
+)
 
 _LINE = re.compile(r"^[IWE](\d{4}[ \d]\d \d\d:\d\d:\d\d\.\d+) \d+ \S+ (.*)$", re.MULTILINE)
 _TABLE = re.compile(r"(?:table|table id|table_id|CreateSnapshotFor\w+ )\[(\d+)\]")
@@ -115,6 +124,14 @@ class NodeLog:
     is_complete: bool = False  # whether it begins with the creation of the store
     kills: tuple[Kill, ...] = ()
     wal_discarded_at: tuple[float, ...] = ()
+    unclean_starts: tuple[float, ...] = ()  # after any process that has not closed its store, also by a power failure
+
+
+class Checkpoints(t.NamedTuple):
+    """The last checkpoints of a node, as Unix times by its own clock."""
+
+    begun_at: float  # the last one, or the process
+    complete_until: float  # when the last successful one began
 
 
 @dataclass(frozen=True)
@@ -185,7 +202,18 @@ def parse_events(output: str) -> NodeLog | None:
         is_complete,
         kills=tuple(_find_kills(history)),
         wal_discarded_at=tuple(discarded),
+        unclean_starts=tuple(_find_unclean_starts(history)),
     )
+
+
+def _find_unclean_starts(history: str) -> list[float]:
+    events = (event for _line, event in _parse_lines(history))
+    life = [event for event in events if event.text.startswith(("Recover start", *_LIFE_OF_PROCESS))]
+    return [
+        later.at
+        for earlier, later in itertools.pairwise(life)
+        if later.text.startswith("Recover start") and not earlier.text.startswith("TSClose")
+    ]
 
 
 def _find_kills(history: str) -> list[Kill]:
@@ -220,6 +248,16 @@ def parse_transfers(output: str) -> list[Transfer] | None:
         return None
     events = (event for _line, event in _parse_lines(output))
     return [Transfer(event.at, event.span, is_sent=event.text.startswith("CreateSnapshotForRead")) for event in events]
+
+
+def parse_checkpoints(output: str) -> Checkpoints | None:
+    """Parse the output of `READ_CHECKPOINTS`. Return None if the log is missing."""
+    complete, end, begun = output.partition(_END)
+
+    def parse_time(text: str) -> float:
+        return max((event.at for _line, event in _parse_lines(text)), default=0.0)
+
+    return Checkpoints(parse_time(begun), parse_time(complete)) if end else None
 
 
 def has_frequent_checkpoints(output: str) -> bool:

@@ -203,7 +203,7 @@ class Drill:
             if deadline is None and backup.size > room:
                 problem = f"the backup has {format_bytes(backup.size)}, but the test cluster's disk has room for {format_bytes(room)}"
                 raise TaskError(problem, Reason.DISK_FULL, resumable=False)
-        return restoration.restore(task, backup, limits=limits.Limits(reserved_bytes, deadline))
+        return restoration.restore(task, backup, limits=limits.Limits(reserved_bytes, deadline), is_drill=True)
 
     def _clean_up_after(self, error: TaskError) -> None:
         """Remove the test cluster, unless its workers go on, or another run uses it."""

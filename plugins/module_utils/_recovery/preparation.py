@@ -31,7 +31,7 @@ from .._common.wording import pluralize, user_option_name
 from .._engine.durability import AUTO, WAL_LEVEL, Mode, find_mode_of_level
 from .._kube.deletion import delete_if_own
 from .._sql.objects.declared import parse_declared_objects
-from . import migration, old_cluster, workers
+from . import checkpoints, migration, old_cluster, workers
 from .logins import plan_logins
 from .run import RebuildRun
 from .task import BackupTask, ChangeCluster, Result
@@ -85,6 +85,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         connect=partial(task.connect, names),
         session_count=options.parallel,
         accept_differences=options.accept_differences,
+        secure_rows=partial(checkpoints.secure_rows, task, frozenset()),  # also after a crash between two runs
     )
     checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
     _refuse_foreign_objects(run, observed)

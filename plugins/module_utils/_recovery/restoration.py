@@ -15,7 +15,7 @@ from .._backup.options import RestoreOptions
 from .._backup.reconnecting_session import OpenSession, RetryingSession
 from .._backup.restoring import choice, damaged_files, restore_obstacles
 from .._backup.restoring.limits import NO_LIMITS, Limits
-from .._backup.restoring.restore import RestoreResult, format_not_restored_warnings, restore_backup
+from .._backup.restoring.restore import RestoreResult, SecureRows, format_not_restored_warnings, restore_backup
 from .._backup.restoring.restore_plan import RestorePlan
 from .._backup.restoring.shares import RunWorkers
 from .._cluster.context.guard import Guard, warn_of_other_database
@@ -27,7 +27,7 @@ from .._common.times import format_duration, format_utc
 from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.errors import KubeError
-from . import workers
+from . import checkpoints, workers
 from .task import BackupTask, Result
 
 
@@ -38,6 +38,7 @@ def restore(
     databases: dict[str, str] | None = None,
     tables: dict[str, str] | None = None,
     limits: Limits = NO_LIMITS,
+    is_drill: bool = False,
 ) -> Result:
     """Restore a backup, or some of its databases or tables under these names. Return the result of kaiwudb_restore."""
     location, names = task.location, task.names
@@ -54,8 +55,10 @@ def restore(
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
+    keeps_series = not (is_drill or task.call.check) and any(table.item.series for table in plan.tables)
+    secure_rows = checkpoints.watch_for_crashes(task) if keeps_series else None
     with task.protect(backup):
-        result = _check_files_and_restore(task, guard, open_session, plan)
+        result = _check_files_and_restore(task, guard, open_session, plan, secure_rows)
     if leftovers:
         result["warnings"].append(
             f"interrupted restores have left the tables {', '.join(leftovers)}. Drop them if nobody needs them."
@@ -80,7 +83,11 @@ def _open_identity(task: BackupTask[RestoreOptions], backup: Backup) -> identity
 
 
 def _check_files_and_restore(
-    task: BackupTask[RestoreOptions], guard: Guard, open_session: OpenSession, plan: RestorePlan
+    task: BackupTask[RestoreOptions],
+    guard: Guard,
+    open_session: OpenSession,
+    plan: RestorePlan,
+    secure_rows: SecureRows | None,
 ) -> Result:
     backup, began = plan.backup, time.monotonic()
     run_workers = workers.prepare_loading(task, plan)
@@ -91,9 +98,9 @@ def _check_files_and_restore(
     checked = replace(plan, history_later=is_large)
     damaged_files.refuse_damaged_files(task.location, checked, task.options.parallel, task.call.show)
     check_seconds = time.monotonic() - began
-    restored = (
-        RestoreResult((), {}) if task.call.check else _restore_under_lock(task, guard, open_session, plan, run_workers)
-    )
+    restored = RestoreResult((), {})
+    if not task.call.check:
+        restored = _restore_under_lock(task, guard, open_session, plan, run_workers, secure_rows)
     differences = [table.differences for table in restored.tables if not table.same]
     description = f"{pluralize(len(plan.tables), 'table')} of backup {backup.folder}"
     result = {
@@ -132,6 +139,7 @@ def _restore_under_lock(
     open_session: OpenSession,
     plan: RestorePlan,
     run_workers: RunWorkers | None,
+    secure_rows: SecureRows | None,
 ) -> RestoreResult:
     options = task.options
     with guard.hold():
@@ -145,6 +153,7 @@ def _restore_under_lock(
                 task.call.show,
                 options.accept_differences,
                 run_workers,
+                secure_rows,
             )
         except TaskError as error:
             if error.reason == Reason.DIFFERS:

@@ -61,6 +61,7 @@ class RebuildRun:
     connect: t.Callable[[], OpenSession]
     session_count: int
     accept_differences: bool
+    secure_rows: restore.SecureRows
     run_workers: RunWorkers | None = None
 
     def __post_init__(self) -> None:
@@ -101,6 +102,10 @@ class RebuildRun:
             self.deploy()
             self.call.show(f"open for clients after {format_duration(time.time() - self.call.handover.began)}")
             self._load_history()
+            if any(table.item.series for table in self.plan.tables):
+                self.secure_rows(self._load_history_again)
+            with self._hold_lock():
+                self._finish_history(self.connect())
         result = self.deploy()
         self.guard.check()  # during a pause, a deployment may succeed and leave steps for later
         self._record(phase=Phase.DONE)
@@ -142,7 +147,13 @@ class RebuildRun:
     def _restore_tables(self, open_session: OpenSession, plan: RestorePlan) -> dict[str, str]:
         """Restore all but the history. Return what the record keeps of the tables that are not whole."""
         restored = restore.restore_backup(
-            open_session, self.location, plan, self.session_count, self.call.show, self.accept_differences
+            open_session,
+            self.location,
+            plan,
+            self.session_count,
+            self.call.show,
+            self.accept_differences,
+            secure_rows=self.secure_rows,
         )
         self.left_out |= restored.left_out
         self.left_out |= {f"a part of {table.table}": table.differences for table in restored.tables if not table.whole}
@@ -188,7 +199,12 @@ class RebuildRun:
         with self._hold_lock():
             history.load(report_progress)
             record_position()
-            self._finish_history(loader.open_session)
+
+    def _load_history_again(self) -> None:
+        """Compare every part, and load what is missing. No log tells which rows a crash has lost."""
+        with self._hold_lock():
+            self._record(parts=0, failed={})
+        self._load_history()
 
     def _finish_history(self, open_session: OpenSession) -> None:
         if self.state.tables:

@@ -25,17 +25,26 @@ from .._engine.suspect_periods import SuspectPeriod, list_periods
 from .._kube.client import Client
 from .._kube.errors import KubeError, fallback_if_forbidden
 
+NOT_MANAGED = "the collection has neither deployed nor adopted this cluster"
 _RISK = "so it may have wrong values of time series that no check has found (docs/en/damaged-replicas.md)."
+
+
+def open_context(client: Client, names: Names, call: ModuleCall) -> Context | None:
+    """Return a context with the cluster's own options, which the caller closes; None without a StatefulSet."""
+    observed = look.read_cluster_objects(client, names, needs_volumes=False)
+    if observed.statefulset is None:
+        return None
+    spec = resolve_spec({"name": names.name, "namespace": names.namespace}, observed.options_in_force)
+    return Context(client, spec, observed, call)
 
 
 def check_logs(client: Client, names: Names, call: ModuleCall) -> LogCheck:
     """Return what the logs and the journal show, and store new findings."""
     try:
-        observed = look.read_cluster_objects(client, names, needs_volumes=False)
-        if observed.statefulset is None:
-            return _without_logs(names, LogCheck(), "the collection has neither deployed nor adopted this cluster")
-        spec = resolve_spec({"name": names.name, "namespace": names.namespace}, observed.options_in_force)
-        with closing(Context(client, spec, observed, call)) as ctx:
+        ctx = open_context(client, names, call)
+        if ctx is None:
+            return _without_logs(names, LogCheck(), NOT_MANAGED)
+        with closing(ctx):
             return _check_logs_of_nodes(ctx)
     except KubeError as error:
         configmap = fallback_if_forbidden(lambda: client.get("ConfigMap", names.journal, names.namespace), None)

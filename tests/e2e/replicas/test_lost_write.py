@@ -42,6 +42,21 @@ def copy_replicas_of_first_node(site):
     until("the replicas have moved", have_left, 300, 1)
 
 
+def lose_last_write(site, is_lost=None):
+    """Kill the first node after a write. Try several times, because a checkpoint may come between the two."""
+    readings = site.readings
+
+    def lacks_rows():
+        return readings.execute(f"SELECT count(*) FROM {TABLE}")[0][0] < readings.count
+
+    for _attempt in range(4):
+        readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
+        kill_and_await_restart(site, f"{NAME}-0")
+        if (is_lost or lacks_rows)():
+            return
+    pytest.skip("this release does not lose its last write")
+
+
 def test_equal_counts_are_no_proof_if_all_replicas_come_from_a_crashed_node(place):
     site = Site(place, IMAGE, seed=1)
     readings = site.readings
@@ -49,10 +64,7 @@ def test_equal_counts_are_no_proof_if_all_replicas_come_from_a_crashed_node(plac
     readings.execute("SET CLUSTER SETTING kv.allocator.ts_consider_rebalance.enabled = false")
     site.must_play("scale", replicas=5)
     began = time.time()
-    readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
-    kill_and_await_restart(site, f"{NAME}-0")
-    if site.check_replicas()["answer"] != "damaged":
-        pytest.skip("this release does not lose its last write")
+    lose_last_write(site, lambda: site.check_replicas()["answer"] == "damaged")
 
     copy_replicas_of_first_node(site)
     check = site.check_replicas()
@@ -62,14 +74,6 @@ def test_equal_counts_are_no_proof_if_all_replicas_come_from_a_crashed_node(plac
     readings.send_again(began)
     site.accept_values()
     assert (site.check_replicas()["answer"], readings.find_wrong_devices()) == ("equal", [])
-
-
-def lose_last_write(site):
-    readings = site.readings
-    readings.write([datetime.now(timezone.utc).isoformat(timespec="milliseconds")])
-    kill_and_await_restart(site, f"{NAME}-0")
-    if readings.execute(f"SELECT count(*) FROM {TABLE}")[0][0] == readings.count:
-        pytest.skip("this release does not lose its last write")
 
 
 def test_backup_and_alert_know_of_a_lost_write_after_a_restart(place, tmp_path):

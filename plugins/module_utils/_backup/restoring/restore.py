@@ -32,6 +32,8 @@ from .restore_plan import RestoredItem, RestorePlan, SavedName, replace_database
 from .shares import RunWorkers
 
 Say = t.Callable[[str], None]
+# Waits until no crash can lose the loaded rows of time series. After a crash, it calls the function to load them again.
+SecureRows = t.Callable[[t.Callable[[], None]], None]
 
 
 @dataclass(frozen=True)
@@ -52,6 +54,7 @@ def restore_backup(
     say: Say,
     accept_differences: bool = False,
     run_workers: RunWorkers | None = None,
+    secure_rows: SecureRows | None = None,
 ) -> RestoreResult:
     """Restore the tables of a plan, and everything else that it includes.
 
@@ -77,12 +80,24 @@ def restore_backup(
         relational = [table for table in unfinished_tables if not table.item.series]
         compared = loader.load_and_compare(relational, leftovers.partly_loaded)
         loader.insert_device_tags(series)
+
+        def load_series(partly_loaded: t.Container[int], workers: RunWorkers | None = None) -> None:
+            for table in series:
+                compared.pop(table.item.id, None)
+            if plan.history_later:
+                compared.update(loader.find_differing_devices(series))
+            else:
+                compared.update(loader.load_and_compare(series, partly_loaded, workers))
+
+        def load_series_again() -> None:
+            loader.insert_device_tags(series)
+            load_series({table.item.id for table in series})
+
         history_began = time.monotonic()
-        if plan.history_later:
-            compared |= loader.find_differing_devices(series)
-        else:
-            compared |= loader.load_and_compare(series, leftovers.partly_loaded, run_workers)
+        load_series(leftovers.partly_loaded, run_workers)
         history_seconds = time.monotonic() - history_began
+        if series and secure_rows:  # before the tables get their names, after which no run compares them again
+            secure_rows(load_series_again)
         for table in plan.tables:
             if error_message := refused.get(table.item.id):
                 compared[table.item.id] = loading.build_comparison_of_refused_table(plan.backup, table, error_message)

@@ -13,7 +13,7 @@ from ..._common.backup_limits import parse_backup_limits
 from ..._common.errors import InputError, Reason, Refusal, TaskError
 from ..._common.identity_secrets import Secrets, refuse_short_key
 from ..._common.wording import user_option_name
-from ..._engine.doubtful_crashes import describe_lost_rows, warn_of_crashes
+from ..._engine.doubtful_crashes import describe_lost_rows, describe_unchecked_rows, warn_of_crashes
 from ..._engine.suspect_periods import SuspectPeriod
 from ..format import backup_files, identity, retention, suspect_backups
 from ..format.backup_files import Backup, mark_as_begun
@@ -190,6 +190,10 @@ def _make_one_backup(
         read_logs(new)
         new.catalogue.left_out.update(suspect_backups.describe_suspect_tables(new, logs.periods))
         new.catalogue.left_out.update(describe_lost_rows(logs.crashes))
+        if starts := faults.find_unchecked_starts(open_session, logs):
+            new.catalogue.left_out.update(
+                describe_unchecked_rows(_select_starts_after_a_backup(destination, new, starts))
+            )
 
     def remove_older(new: Backup) -> BackupResult:
         removed = retention.remove_old_backups(
@@ -261,6 +265,12 @@ def _make_one_backup(
                 mark_suspect_tables=mark_suspect_tables,
             )
     return remove_older(backup)
+
+
+def _select_starts_after_a_backup(destination: Destination, new: Backup, starts: t.Sequence[float]) -> list[float]:
+    """Return the starts for which an older backup could be the better one. The first start of a cluster has none."""
+    backups = backup_files.list_backups_of_cluster(destination, new.cluster)
+    return [start for start in starts if any(each.finished and each.seconds < start for each in backups)]
 
 
 def _plan_backup(

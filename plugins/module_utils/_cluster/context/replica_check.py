@@ -38,7 +38,6 @@ from .context import Context
 from .pod_scripts import run_in_each_pod
 
 STATUS_SECONDS = 10.0  # for counting, in the status and on the live page
-_LOG_FILES = 20  # the newest ones of each node, of 10 MB each
 _NEWEST_LOG_FILES = 2
 _REUSE_SECONDS = 60.0
 _RECOVERY_SECONDS = 60.0  # after the start of a container
@@ -67,7 +66,7 @@ def check_replicas(
         return add_stored_findings(unknown, observed)
     if not (layout.ranges or stored or is_for_backups):
         return ReplicaCheck()
-    files = _NEWEST_LOG_FILES if is_repeated else _LOG_FILES
+    files = _NEWEST_LOG_FILES if is_repeated else series_log.MOST_FILES
     logs = read_logs(ctx, files)
     while not is_repeated and _is_recovery_still_to_come(observed, logs):
         time.sleep(1)

@@ -13,6 +13,7 @@ from ...._common.wording import join_first_few, user_option_name
 from ...._engine.errors import EngineError
 from ...._engine.release_pairs import parse_release_in_tag
 from ...._sql.objects import declared
+from ...context import loaded_rows
 from ...context.context import Context, NewerRows
 from ...context.waiting import wait_until_done
 from ...gates.gate import Gate
@@ -25,6 +26,7 @@ from .. import certificates, durability, hardening, sql_objects
 from ..part import Part
 from ..remove import check_no_backup_runs
 from ..rollout import full_restart, restart_gates
+from ..rollout.release_gates import find_time_series
 from ..wait_for_replicas import wait_for_replicas
 from . import outage, volume_snapshots, way_back
 from .record import get_snapshot, update_snapshot, write_snapshot
@@ -171,11 +173,19 @@ def load_newer_rows(ctx: Context, step: Step) -> None:
     if ctx.spec.is_secure and ctx.observed.decoded_secret_data(ctx.names.app).get("password"):
         certificates.create_app_user(ctx, step)
     _apply_declared_objects(ctx, step, ("streams", *_AFTER_USERS))
+    earlier_crashes = loaded_rows.list_crashes(ctx) if snapshot.backup else frozenset()
     problems = open_newer_rows(ctx).prepare_tables(snapshot.backup, snapshot.survey) if snapshot.backup else []
+
+    def load_again() -> None:
+        problems[:] = open_newer_rows(ctx).prepare_tables(snapshot.backup, snapshot.survey)
+        problems.extend(open_newer_rows(ctx).load(snapshot.backup, snapshot.survey))
+
     failure = _apply_declared_objects(ctx, step, ("streams",)) or volume_failure
     if snapshot.backup:
         backup = f"backup {snapshot.location}/{snapshot.backup}"
         problems += open_newer_rows(ctx).load(snapshot.backup, snapshot.survey)
+        if find_time_series(ctx) != []:
+            loaded_rows.secure_rows(ctx, earlier_crashes, load_again, ctx.warn)
         if problems:
             _raise_or_warn_of_missing_rows(
                 ctx, f"some rows or devices of {backup} are not back: {join_first_few(problems, 3, '; ')}"

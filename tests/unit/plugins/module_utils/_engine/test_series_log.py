@@ -98,3 +98,17 @@ def test_interval_in_force_is_the_pause_before_the_last_checkpoint(pause, is_fre
 )
 def test_only_old_releases_are_known_to_keep_devices_apart(release, may_mix):
     assert series_log.may_mix_devices(release) == may_mix
+
+
+@pytest.mark.parametrize(
+    ("write_lines", "expected"),
+    [
+        (lambda log: log.starts(), (1, 0)),
+        (lambda log: log.checkpoints(), (1, 1)),
+        (lambda log: log.checkpoints().begins_checkpoint(), (3, 1)),
+        (lambda log: log.begins_checkpoint().add("ts_engine.cpp:1", "Failed to flush", "E").ends_checkpoint(), (1, 0)),
+    ],
+)
+def test_only_a_successful_checkpoint_covers_the_time_before_it(write_lines, expected):
+    log = write_lines(SeriesLog(itertools.count(1).__next__))
+    assert series_log.parse_checkpoints(log.run_script(series_log.READ_CHECKPOINTS)) == expected

@@ -164,6 +164,19 @@ def test_backup_after_a_lost_write_names_it_and_is_still_complete(directory, dat
     assert saved.summary.faults == {}
 
 
+def test_scheduled_backup_names_an_unchecked_start_if_an_older_backup_could_be_better(directory, database):
+    def list_warnings(checked_time=0.0):
+        back_up_without_logs(directory, database, checked_time)
+        return format_not_restored_warnings(read_all_backups(directory)[0].catalogue.left_out)
+
+    database.starts = [("V3.2.2", FIRST_HOUR * HOUR - 1)]
+    assert list_warnings() == []
+    database.starts = [("V3.2.2", FIRST_HOUR * HOUR + 1)]
+    [warning] = list_warnings()
+    assert "before a restart (a node started at 1970-01-03T00:00:01Z, and no check had read its log" in warning
+    assert list_warnings(checked_time=FIRST_HOUR * HOUR + 2) == []
+
+
 def test_backups_stay_from_a_crash_until_one_has_seen_equal_counts(directory, database):
     running = back_up(directory, database)
     crashed = partial(LogCheck, crashes=[running.seconds - 0.5])

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+"""On the real database: a crash during or right after a restore or rebuild loses none of the loaded rows."""
+
+import csv
+
+import pytest
+
+from tests.e2e.replicas.cluster import NAME, Site
+from tests.e2e.replicas.wrong_values import kill_and_await_restart
+from tests.support.kind.kindlab import IMAGE, Process, kill_container, temporary_place, until
+
+pytestmark = [
+    pytest.mark.thorough,
+    pytest.mark.subjects("series"),
+    pytest.mark.part("replicas-faults"),
+    pytest.mark.needs("docker", "real", "busybox", "psql"),
+]
+WAITING = "waiting for a checkpoint"
+CRASHED = "has crashed, so the rows of time series are compared again"
+ROWS = [(1, device, f"hall {device}") for device in range(1, 61)]
+
+
+@pytest.fixture
+def site(tmp_path):
+    """Yield a single node with a backup of a table that loses rows in a crash, on 3.2.1 and on 3.2.2."""
+    with temporary_place(tmp_path) as place:
+        options = {"backup_location": str(tmp_path / "backups"), "deletion_protection": False}
+        site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, **options)
+        columns = "(ts TIMESTAMPTZ NOT NULL, v INT) TAGS (d INT NOT NULL, hall VARCHAR(20)) PRIMARY TAGS (d)"
+        site.readings.execute(f"CREATE TABLE {NAME}.narrow {columns}")
+        values = ",".join(str((1700000000001, *row)) for row in ROWS)
+        site.readings.execute(f"INSERT INTO {NAME}.narrow VALUES {values}")
+        site.must_play("backup")
+        yield site
+
+
+def read_rows(site, database):
+    lines = site.place.sql(NAME, f"SELECT v, d, hall FROM {database}.narrow ORDER BY d").splitlines()[1:]
+    return [(int(value), int(device), hall) for value, device, hall in csv.reader(lines)]
+
+
+def play_with_crash(site, playbook, *, in_wait, **options):
+    """Kill the node when the run begins this wait for a checkpoint. Return the output of the run."""
+    process = Process(site.build_command(playbook, **options), site.place.environment(), site.place.home)
+    try:
+        until("the wait", lambda: process.output.count(WAITING) >= in_wait or not process.running, 600, 0.1)
+        kill_container(site.place.get("pod", f"{NAME}-0"))
+        until("the end of the run", lambda: not process.running, 900)
+    finally:
+        print(process.output)
+        if process.running:
+            process.kill()
+    assert "failed=0" in process.output
+    return process.output
+
+
+def test_restored_rows_survive_a_crash_after_the_run_and_one_during_it(site):
+    assert CRASHED not in site.must_play("restore", restore_databases=f"{NAME}=after")
+    kill_and_await_restart(site, f"{NAME}-0")
+    assert read_rows(site, "after") == ROWS
+
+    assert CRASHED in play_with_crash(site, "restore", in_wait=1, restore_databases=f"{NAME}=during")
+    assert read_rows(site, "during") == ROWS
+
+
+def test_rebuilt_history_survives_a_crash_during_the_run(site):
+    site.must_play("remove", volumes="wipe")
+    assert CRASHED in play_with_crash(site, "rebuild", in_wait=2)
+    assert read_rows(site, NAME) == ROWS
