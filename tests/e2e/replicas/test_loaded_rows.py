@@ -8,7 +8,8 @@ import pytest
 
 from tests.e2e.replicas.cluster import NAME, Site
 from tests.e2e.replicas.wrong_values import kill_and_await_restart
-from tests.support.kind.kindlab import IMAGE, Process, kill_container, temporary_place, until
+from tests.support.kind.kindlab import IMAGE, Process, temporary_place, until
+from tests.support.kind.lostnodes import kill_container
 
 pytestmark = [
     pytest.mark.thorough,

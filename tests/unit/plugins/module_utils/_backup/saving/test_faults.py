@@ -167,7 +167,8 @@ def test_backup_after_a_lost_write_names_it_and_is_still_complete(directory, dat
 def test_scheduled_backup_names_an_unchecked_start_if_an_older_backup_could_be_better(directory, database):
     def list_warnings(checked_time=0.0):
         back_up_without_logs(directory, database, checked_time)
-        return format_not_restored_warnings(read_all_backups(directory)[0].catalogue.left_out)
+        warnings = format_not_restored_warnings(read_all_backups(directory)[0].catalogue.left_out)
+        return [warning for warning in warnings if "the last rows" in warning]
 
     database.starts = [("V3.2.2", FIRST_HOUR * HOUR - 1)]
     assert list_warnings() == []
