@@ -857,6 +857,10 @@ releases:
         or ``max_verified_age``, and the status does not count it.
       - A cluster whose first ``deploy`` asked for more nodes than Kubernetes can
         place can be scaled in before it is initialised.
+      - A crash during or right after a restore, rebuild or rollback could lose loaded
+        rows of time series, although the run succeeded. These runs now wait for a
+        checkpoint, which takes up to a minute, and load the missing rows after a
+        crash.
       - A failure beside a failed Kubernetes node, a maintenance or a damaged store
         prints the command for that cause.
       - A full disk and a store that is still in use are recognised in the messages
