@@ -7,10 +7,13 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.checkpoints import watch_for_crashes
 
 from tests.support.cluster.runs import KW, run_once
 from tests.support.cluster.series_world import INTERVAL, SeriesWorld
+
+FORBIDDEN = KubeError(403, "Forbidden", "pods is forbidden")
 
 
 class Restore:
@@ -69,6 +72,7 @@ def test_earlier_crash_and_clean_restart_repeat_nothing(world):
     [
         (lambda world: world.settings.update({INTERVAL: "1h0m0s"}), f"{INTERVAL} is 1h0m0s", 1),
         (lambda world: setattr(world, "release", "3.0.0"), "this release does not log them", 1),
+        (lambda world: setattr(world, "watch", Mock(side_effect=FORBIDDEN)), "this account may not watch pods", 1),
         (lambda world: setattr(world, "checkpoint_due", world.clock.now + 999), "it has waited for 180 s in vain", 190),
     ],
 )

@@ -80,7 +80,12 @@ def _wait_for_checkpoint(ctx: Context) -> str:
                 covered.add(pod)
         if pods and pods <= covered:
             return ""
-        ctx.wait_for_pod_change()
+        try:
+            ctx.wait_for_pod_change()
+        except KubeError as error:
+            if error.status != 403:
+                raise
+            return "this account may not watch pods"
     return f"it has waited for {_LONGEST_WAIT:.0f} s in vain"
 
 
