@@ -8,10 +8,11 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.checkpoints import watch_for_crashes
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.checkpoints import CrashWatch
 
 from tests.support.cluster.runs import KW, run_once
 from tests.support.cluster.series_world import INTERVAL, SeriesWorld
+from tests.support.failures import fails_with
 
 FORBIDDEN = KubeError(403, "Forbidden", "pods is forbidden")
 
@@ -25,12 +26,17 @@ class Restore:
         self.repeated_at = []
         task = Mock(client=world, names=Names(KW["name"], KW["namespace"]), call=ModuleCall())
         task.warn = self.warnings.append
-        self.secure_rows = watch_for_crashes(task)
+        self.watch = CrashWatch(task)
+        self.watch.ignore_earlier_crashes()
+
+    def load_again(self):
+        self.repeated_at.append(self.clock.now)
 
     def finish(self):
         """Return the seconds of waiting."""
         began = self.clock.now
-        self.secure_rows(lambda: self.repeated_at.append(self.clock.now))
+        self.watch.secure_rows(self.load_again)
+        self.watch.check_replicas_after_crash()
         return self.clock.now - began
 
 
@@ -54,9 +60,55 @@ def test_rows_are_loaded_and_secured_again_after_a_crash(world):
     restore.finish()
     [repeated_at] = restore.repeated_at
     assert world.clock.now - repeated_at > 50
-    assert restore.warnings == [
-        "kw: kw-1 has crashed while rows were loaded. Run playbook status to check its replicas."
-    ]
+    assert restore.warnings == []
+
+
+def test_crash_is_noticed_although_the_first_reading_of_the_log_fails(world, monkeypatch):
+    restore = Restore(world)
+    world.kill(2)
+    log = world.series_logs[2]
+    run_script = log.run_script
+    failures = iter([True])
+    monkeypatch.setattr(
+        log, "run_script", lambda text: "" if "TSClose" in text and next(failures, False) else run_script(text)
+    )
+    restore.finish()
+    assert (len(restore.repeated_at), list(failures)) == (1, [])
+
+
+def test_node_that_stays_down_counts_as_crashed(world):
+    restore = Restore(world)
+    world.disk_dies(1)
+    world.settle()
+    restore.finish()
+    unsecured, unchecked = restore.warnings
+    assert "it has waited for kw-1 for 180 s" in unsecured
+    assert "its replicas are not checked: kw-1 is down" in unchecked
+    assert len(restore.repeated_at) == 1
+
+
+def test_node_that_was_down_before_is_not_waited_for(world):
+    world.disk_dies(1)
+    world.settle()
+    restore = Restore(world)
+    assert restore.finish() < 70
+    assert (restore.warnings, restore.repeated_at) == ([], [])
+
+
+def test_restore_fails_with_the_repair_if_the_crash_has_left_a_replica_short(world):
+    restore = Restore(world)
+    world.kill(2)
+    world.empty.add((1, 2))
+    with fails_with("replicas_equal", "all rows are loaded, but a node has crashed, and kw-1 (node 2) is damaged"):
+        restore.finish()
+
+
+def test_restore_gives_up_if_a_node_keeps_crashing(world):
+    restore = Restore(world)
+    restore.load_again = lambda: world.kill(2)
+    world.kill(2)
+    with fails_with("container_crash", "kw-1 keeps crashing"):
+        restore.finish()
 
 
 def test_earlier_crash_and_clean_restart_repeat_nothing(world):
@@ -73,7 +125,11 @@ def test_earlier_crash_and_clean_restart_repeat_nothing(world):
         (lambda world: world.settings.update({INTERVAL: "1h0m0s"}), f"{INTERVAL} is 1h0m0s", 1),
         (lambda world: setattr(world, "release", "3.0.0"), "this release does not log them", 1),
         (lambda world: setattr(world, "watch", Mock(side_effect=FORBIDDEN)), "this account may not watch pods", 1),
-        (lambda world: setattr(world, "checkpoint_due", world.clock.now + 999), "it has waited for 180 s in vain", 190),
+        (
+            lambda world: setattr(world, "checkpoint_due", world.clock.now + 999),
+            "it has waited for kw-0, kw-1, kw-2 for 180 s",
+            190,
+        ),
     ],
 )
 def test_restore_warns_if_it_sees_no_checkpoint(world, hinder, why, longest_wait):

@@ -47,7 +47,7 @@ def list_problems(world):
 
 def test_alert_fails_until_the_values_are_accepted(world):
     [problem] = list_problems(world)
-    assert problem.startswith(f"{WARNING} (a node started again at {format_utc(world.started_at[1])}")
+    assert problem.startswith(f"{WARNING} (a node started again at {format_utc(world.started_at[3])}")
     assert read_status(world)["replica_check"]["answer"] == "unknown"
     accept_values(world)
     assert (list_problems(world), read_status(world)["replica_check"]["answer"]) == ([], "equal")

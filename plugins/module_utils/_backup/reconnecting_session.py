@@ -42,7 +42,12 @@ _TEMPORARY_REASONS = (
 )  # fmt: skip
 # The session's node has lost another node. The database gives only some of these errors a SQLSTATE.
 _STATES_OF_LOST_NODE = ("58C00", "58C01")
-_MESSAGES_OF_LOST_NODE = ("no inbound stream connection", "failed to send RPC", "rpc error: code = Unavailable")
+_MESSAGES_OF_LOST_NODE = (
+    "no inbound stream connection",
+    "failed to send RPC",
+    "rpc error: code = Unavailable",
+    "unable to dial",
+)
 # Error reasons of a statement that would fail again.
 REFUSAL_REASONS = ("constraint", "not_found", "sql", "syntax", "unsupported", "value")
 

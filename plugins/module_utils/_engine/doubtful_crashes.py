@@ -19,7 +19,7 @@ _HARMLESS_KEY = "crashes-harmless-until"
 _MOST_STORED = 100  # the last ones
 _MOST_NAMED = 5
 _PAGE = "docs/en/known-issues.md, Lost last write"
-_SEND_AGAIN = "Repeat all writes and restores of the two minutes before each crash, and accept the values"
+_SEND_AGAIN = "Repeat all writes of the two minutes before each crash, and accept the values"
 _KEEP_BACKUPS = "Keep the backups from around that time, because later ones may lack these rows too"
 
 

@@ -47,7 +47,7 @@ def render_finding(finding: Finding) -> Concern:
     if isinstance(tables := figures.get("tables"), list):
         figures["tables"] = ", ".join(tables[:MAX_NAMED_TABLES]) + (" …" if tables[MAX_NAMED_TABLES:] else "")
     if finding.kind is FindingKind.LOST_WRITE:
-        figures["crashes"] = ", ".join(figures["crashes"])
+        figures["crashes"] = ", ".join(reversed(figures["crashes"]))
     if finding.kind is FindingKind.DRIFT:
         figures["steps"] = ", ".join(figures["steps"])
     sentence = build_sentence(str(finding.kind), **figures)

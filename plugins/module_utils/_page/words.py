@@ -78,9 +78,9 @@ WORDS: dict[str, tuple[str, str]] = {
         "{tables}：没有确认完好的副本，请恢复损坏之前的备份；如果是节点被强制终止，之后还要确认数值正确（docs/zh/damaged-replicas.md）",
     ),
     "lost_write": (
-        "time series may lack the last rows from before a crash (a node started again at {crashes}); repeat those writes and restores, and "
+        "time series may lack the last rows from before a crash (a node started again at {crashes}); repeat those writes, and "
         "accept the values (docs/en/known-issues.md, Lost last write)",
-        "时序数据可能缺少崩溃之前的最后几行（节点于 {crashes} 重新启动）；请重做这些写入和恢复，然后确认数值正确（docs/zh/known-issues.md，丢失最后一次写入）",
+        "时序数据可能缺少崩溃之前的最后几行（节点于 {crashes} 重新启动）；请重做这些写入，然后确认数值正确（docs/zh/known-issues.md，丢失最后一次写入）",
     ),
     "replicas_unknown": (
         "{compared:number} of {ranges:range} of time series were compared: {why}",

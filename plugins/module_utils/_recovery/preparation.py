@@ -70,6 +70,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         backup = saved_identity.add_to(backup)
     kept_passwords = {} if state else observed.decoded_secret_data(names.users)
     plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
+    watch = checkpoints.CrashWatch(task)  # the cluster is new, and may have crashed between two runs
     run = RebuildRun(
         client=client,
         names=names,
@@ -85,7 +86,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         connect=partial(task.connect, names),
         session_count=options.parallel,
         accept_differences=options.accept_differences,
-        secure_rows=partial(checkpoints.secure_rows, task, frozenset()),  # also after a crash between two runs
+        secure_rows=watch.secure_rows,
     )
     checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
     _refuse_foreign_objects(run, observed)
@@ -111,12 +112,13 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         if ends_pause:
             run.deploy()
         result = _run_phases(run, task.warn)
-    if source:
-        try:
+    try:
+        if source:
             call.show(migration.check_no_later_writes(source, location, backup))
-        except TaskError as error:
-            error.facts.update(changed=True, warnings=result["warnings"])
-            raise
+        watch.check_replicas_after_crash()
+    except TaskError as error:
+        error.facts.update(changed=True, warnings=result["warnings"])
+        raise
     return result
 
 

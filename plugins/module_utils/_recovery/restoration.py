@@ -55,14 +55,21 @@ def restore(
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
+    watch = checkpoints.CrashWatch(task)
     keeps_series = not (is_drill or task.call.check) and any(table.item.series for table in plan.tables)
-    secure_rows = checkpoints.watch_for_crashes(task) if keeps_series else None
+    if keeps_series:
+        watch.ignore_earlier_crashes()
     with task.protect(backup):
-        result = _check_files_and_restore(task, guard, open_session, plan, secure_rows)
+        result = _check_files_and_restore(task, guard, open_session, plan, watch.secure_rows if keeps_series else None)
     if leftovers:
         result["warnings"].append(
             f"interrupted restores have left the tables {', '.join(leftovers)}. Drop them if nobody needs them."
         )
+    try:
+        watch.check_replicas_after_crash()
+    except TaskError as error:
+        error.facts.update(warnings=result["warnings"])
+        raise
     if saved_identity:
         return result | {"identity": "opened"}
     if not identity.has_identity(location, backup.folder):

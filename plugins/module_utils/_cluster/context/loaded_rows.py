@@ -7,10 +7,13 @@ Until the next checkpoint, a crash can lose them although they were acknowledged
 
 from __future__ import annotations
 
+import itertools
+import math
 import time
 import typing as t
 from copy import copy
 
+from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
 from ..._common.times import parse_duration
 from ..._engine import series_log
@@ -23,35 +26,60 @@ from .pod_scripts import run_in_each_pod
 
 Crashes = frozenset[tuple[str, float]]  # each is a pod, and the Unix time at which it has started again
 
+_NOT_BACK = math.inf  # instead of that time
 _LONGEST_WAIT = 180.0  # seconds; the interval of a minute, and two checkpoints that write much
+_MOST_REPETITIONS = 3
 _FIRST_RELEASE_THAT_LOGS_CHECKPOINTS = (3, 1, 0)
 
 
+class _Sighting(t.NamedTuple):
+    """What the wait for a checkpoint has seen."""
+
+    crashes: Crashes
+    obstacle: str = ""  # why it has not seen a checkpoint of each node
+
+
 def list_crashes(ctx: Context) -> Crashes:
-    outputs = run_in_each_pod(ctx, ctx.refresh_pods(), series_log.build_events_script(series_log.MOST_FILES))
-    logs = {pod: log for pod, output in outputs.items() if (log := series_log.parse_events(output))}
-    return frozenset(
-        (pod, start) for pod, log in logs.items() for start in (*log.unclean_starts, *log.wal_discarded_at)
-    )
+    """Return the crashes so far. A pod whose log cannot be read may be in the middle of one."""
+    by_pod = _read_crashes(ctx, ctx.refresh_pods())
+    unread = {(pod, _NOT_BACK) for pod in ctx.observed.expected_pods() if pod not in by_pod}
+    return Crashes(unread.union(*by_pod.values()))
+
+
+def _read_crashes(ctx: Context, pods: t.Iterable[str]) -> dict[str, Crashes]:
+    """Return the crashes by pod, without the pods whose log cannot be read."""
+    outputs = run_in_each_pod(ctx, pods, series_log.build_events_script(series_log.MOST_FILES))
+    return {
+        pod: Crashes((pod, start) for start in (*log.unclean_starts, *log.wal_discarded_at))
+        for pod, output in outputs.items()
+        if (log := series_log.parse_events(output))
+    }
 
 
 def secure_rows(
     ctx: Context, earlier: Crashes, load_again: t.Callable[[], None], warn: t.Callable[[str], None]
-) -> None:
-    """Wait for a checkpoint. After any crash but the earlier ones, call `load_again` to load what is missing, and repeat."""
+) -> Crashes:
+    """Wait for a checkpoint. After any crash but the earlier ones, call `load_again` to load what is missing, and repeat.
+
+    Return these new crashes. Raise TaskError if they do not end.
+    """
     ctx = copy(ctx)
     ctx.deadline = None  # the run's next call would load the rows again, and begin the wait anew
-    while True:
-        if obstacle := _wait_for_checkpoint(ctx):
+    known = earlier
+    for repetitions in itertools.count():
+        crashes, obstacle = _wait_for_checkpoint(ctx, {pod for pod, start in known if start == _NOT_BACK})
+        if obstacle:
             warn(describe_unsecured_rows(ctx.spec.name, obstacle))
-        crashes = list_crashes(ctx) - earlier
-        if not crashes:
-            return
-        earlier |= crashes
-        pods = ", ".join(sorted({pod for pod, _start in crashes}))
-        ctx.call.show(f"{pods} has crashed, so the rows of time series are compared again")
-        warn(f"{ctx.spec.name}: {pods} has crashed while rows were loaded. Run playbook status to check its replicas.")
+        pods = ", ".join(sorted({pod for pod, _start in crashes - known}))
+        if not pods:
+            break
+        if repetitions == _MOST_REPETITIONS:
+            remedy = "Playbook status shows why. Correct the cause, and run again to continue."
+            raise TaskError(f"{pods} keeps crashing, which can lose loaded rows", Reason.CONTAINER_CRASH, remedy)
+        known |= crashes
+        ctx.call.show(f"{pods} has crashed or is down, so the rows of time series are compared again")
         load_again()
+    return known - earlier
 
 
 def describe_unsecured_rows(cluster_name: str, obstacle: str) -> str:
@@ -61,40 +89,46 @@ def describe_unsecured_rows(cluster_name: str, obstacle: str) -> str:
     )
 
 
-def _wait_for_checkpoint(ctx: Context) -> str:
-    """Wait until each node that serves has begun and ended a checkpoint. Return why that was not seen; "" if it was."""
-    if obstacle := _explain_why_waiting_is_in_vain(ctx):
-        return obstacle
+def _wait_for_checkpoint(ctx: Context, formerly_down: t.Collection[str]) -> _Sighting:
+    """Wait until each node has begun and ended a checkpoint, and its log has told afterwards whether it has crashed."""
+    if sighting := _look_without_waiting(ctx):
+        return sighting
     ctx.call.show("waiting for a checkpoint of the time series, which comes within a minute")
     deadline = time.monotonic() + _LONGEST_WAIT
     first: dict[str, Checkpoints] = {}
-    covered: set[str] = set()
+    covered: dict[str, Crashes] = {}
+    awaited = set(ctx.observed.expected_pods()).difference(formerly_down)
     while time.monotonic() < deadline:
         ctx.refresh_pods()
-        pods = set(ctx.observed.ready_pods)
-        for pod, output in run_in_each_pod(ctx, pods - covered, series_log.READ_CHECKPOINTS).items():
+        awaited.update(ctx.observed.ready_pods)
+        for pod, output in run_in_each_pod(ctx, awaited - covered.keys(), series_log.READ_CHECKPOINTS).items():
             checkpoints = series_log.parse_checkpoints(output)
-            if checkpoints is None:
-                return f"the log of {pod} cannot be read (logs/TsEngine.*.log in its store)"
-            if checkpoints.complete_until > first.setdefault(pod, checkpoints).begun_at:
-                covered.add(pod)
-        if pods and pods <= covered:
-            return ""
+            if checkpoints is None and pod in ctx.observed.ready_pods:
+                return _Sighting(
+                    list_crashes(ctx), f"the log of {pod} cannot be read (logs/TsEngine.*.log in its store)"
+                )
+            if checkpoints and checkpoints.complete_until > first.setdefault(pod, checkpoints).begun_at:
+                covered |= _read_crashes(ctx, [pod])
+        if covered and awaited <= covered.keys():
+            return _Sighting(Crashes().union(*covered.values()))
         try:
             ctx.wait_for_pod_change()
         except KubeError as error:
             if error.status != 403:
                 raise
-            return "this account may not watch pods"
-    return f"it has waited for {_LONGEST_WAIT:.0f} s in vain"
+            return _Sighting(list_crashes(ctx), "this account may not watch pods")
+    pods = ", ".join(sorted(awaited - covered.keys())) or "a node"
+    crashes = list_crashes(ctx).union(*covered.values())
+    return _Sighting(crashes, f"it has waited for {pods} for {_LONGEST_WAIT:.0f} s")
 
 
-def _explain_why_waiting_is_in_vain(ctx: Context) -> str:
+def _look_without_waiting(ctx: Context) -> _Sighting | None:
+    """Return what can be seen at once, if no wait would show a checkpoint."""
     with suppress(KubeError, EngineError):  # a node may have just crashed
         releases = running_releases(ctx.refresh_database_nodes())
         if releases and max(releases) < _FIRST_RELEASE_THAT_LOGS_CHECKPOINTS:
-            return "this release does not log them"
+            return _Sighting(Crashes(), "this release does not log them")
         interval = ctx.engine.read_settings([CHECKPOINT_INTERVAL]).get(CHECKPOINT_INTERVAL, "")
         if (parse_duration(interval) or 0) > _LONGEST_WAIT:
-            return f"{CHECKPOINT_INTERVAL} is {interval}"
-    return ""
+            return _Sighting(list_crashes(ctx), f"{CHECKPOINT_INTERVAL} is {interval}")
+    return None
