@@ -76,15 +76,12 @@ def test_crash_is_noticed_although_the_first_reading_of_the_log_fails(world, mon
     assert (len(restore.repeated_at), list(failures)) == (1, [])
 
 
-def test_node_that_stays_down_counts_as_crashed(world):
+def test_restore_fails_if_a_node_goes_down_and_stays_so(world):
     restore = Restore(world)
     world.disk_dies(1)
     world.settle()
-    restore.finish()
-    unsecured, unchecked = restore.warnings
-    assert "it has waited for kw-1 for 180 s" in unsecured
-    assert "its replicas are not checked: kw-1 is down" in unchecked
-    assert len(restore.repeated_at) == 1
+    with fails_with("timeout", "kw-1 is down, and may have lost loaded rows"):
+        restore.finish()
 
 
 def test_node_that_was_down_before_is_not_waited_for(world):

@@ -47,6 +47,7 @@ _MESSAGES_OF_LOST_NODE = (
     "failed to send RPC",
     "rpc error: code = Unavailable",
     "unable to dial",
+    "initial connection heartbeat failed",
 )
 # Error reasons of a statement that would fail again.
 REFUSAL_REASONS = ("constraint", "not_found", "sql", "syntax", "unsupported", "value")

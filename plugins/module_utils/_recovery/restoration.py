@@ -53,17 +53,17 @@ def restore(
     open_session = task.connect(names)
     with RetryingSession(open_session) as session:
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
-        leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan).of_others
+        leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan)
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
     watch = checkpoints.CrashWatch(task)
     keeps_series = not (is_drill or task.call.check) and any(table.item.series for table in plan.tables)
-    if keeps_series:
+    if keeps_series and not (leftovers.partly_loaded or leftovers.completed):  # else they may have hit its first run
         watch.ignore_earlier_crashes()
     with task.protect(backup):
         result = _check_files_and_restore(task, guard, open_session, plan, watch.secure_rows if keeps_series else None)
-    if leftovers:
+    if leftovers.of_others:
         result["warnings"].append(
-            f"interrupted restores have left the tables {', '.join(leftovers)}. Drop them if nobody needs them."
+            f"interrupted restores have left the tables {', '.join(leftovers.of_others)}. Drop them if nobody needs them."
         )
     try:
         watch.check_replicas_after_crash()

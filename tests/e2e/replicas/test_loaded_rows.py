@@ -18,7 +18,7 @@ pytestmark = [
     pytest.mark.needs("docker", "real", "busybox", "psql"),
 ]
 WAITING = "waiting for a checkpoint"
-CRASHED = "has crashed or is down, so the rows of time series are compared again"
+CRASHED = "has crashed, so the rows of time series are compared again"
 ROWS = [(1, device, f"hall {device}") for device in range(1, 61)]
 
 

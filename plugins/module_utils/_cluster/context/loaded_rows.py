@@ -29,6 +29,7 @@ Crashes = frozenset[tuple[str, float]]  # each is a pod, and the Unix time at wh
 _NOT_BACK = math.inf  # instead of that time
 _LONGEST_WAIT = 180.0  # seconds; the interval of a minute, and two checkpoints that write much
 _MOST_REPETITIONS = 3
+_REMEDY = "Playbook status shows why. Correct the cause, and run again to continue."
 _FIRST_RELEASE_THAT_LOGS_CHECKPOINTS = (3, 1, 0)
 
 
@@ -61,7 +62,7 @@ def secure_rows(
 ) -> Crashes:
     """Wait for a checkpoint. After any crash but the earlier ones, call `load_again` to load what is missing, and repeat.
 
-    Return these new crashes. Raise TaskError if they do not end.
+    Return these new crashes. Raise TaskError if they do not end, or if a node stays down.
     """
     ctx = copy(ctx)
     ctx.deadline = None  # the run's next call would load the rows again, and begin the wait anew
@@ -74,10 +75,9 @@ def secure_rows(
         if not pods:
             break
         if repetitions == _MOST_REPETITIONS:
-            remedy = "Playbook status shows why. Correct the cause, and run again to continue."
-            raise TaskError(f"{pods} keeps crashing, which can lose loaded rows", Reason.CONTAINER_CRASH, remedy)
+            raise TaskError(f"{pods} keeps crashing, which can lose loaded rows", Reason.CONTAINER_CRASH, _REMEDY)
         known |= crashes
-        ctx.call.show(f"{pods} has crashed or is down, so the rows of time series are compared again")
+        ctx.call.show(f"{pods} has crashed, so the rows of time series are compared again")
         load_again()
     return known - earlier
 
@@ -117,7 +117,10 @@ def _wait_for_checkpoint(ctx: Context, formerly_down: t.Collection[str]) -> _Sig
             if error.status != 403:
                 raise
             return _Sighting(list_crashes(ctx), "this account may not watch pods")
-    pods = ", ".join(sorted(awaited - covered.keys())) or "a node"
+    pending = sorted(awaited - covered.keys())
+    if down := [pod for pod in pending if pod not in (*ctx.observed.ready_pods, *formerly_down)]:
+        raise TaskError(f"{', '.join(down)} is down, and may have lost loaded rows", Reason.TIMEOUT, _REMEDY)
+    pods = ", ".join(pending) or "a node"
     crashes = list_crashes(ctx).union(*covered.values())
     return _Sighting(crashes, f"it has waited for {pods} for {_LONGEST_WAIT:.0f} s")
 

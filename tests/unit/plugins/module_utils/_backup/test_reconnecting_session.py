@@ -44,6 +44,7 @@ class FailingNode:
         *((sqlstate, "no") for sqlstate in ("40001", "40003", "57P01", "08006", "58C00")),
         ("58C01", "communication error: rpc error: code = Canceled desc = context canceled"),
         ("XXUUU", "no inbound stream connection"),
+        ("XXUUU", "failed to connect to n3 at db-1:26257: initial connection heartbeat failed: rpc error"),
         ("XXUUU", "unable to dial n2: breaker open"),
         ("XXUUU", "insert failed, fail reason: failed to send RPC: sending to all 2 replicas failed"),
     ],
