@@ -103,10 +103,6 @@ def _wait_for_checkpoint(ctx: Context, formerly_down: t.Collection[str]) -> _Sig
         awaited.update(ctx.observed.ready_pods)
         for pod, output in run_in_each_pod(ctx, awaited - covered.keys(), series_log.READ_CHECKPOINTS).items():
             checkpoints = series_log.parse_checkpoints(output)
-            if checkpoints is None and pod in ctx.observed.ready_pods:
-                return _Sighting(
-                    list_crashes(ctx), f"the log of {pod} cannot be read (logs/TsEngine.*.log in its store)"
-                )
             if checkpoints and checkpoints.complete_until > first.setdefault(pod, checkpoints).begun_at:
                 covered |= _read_crashes(ctx, [pod])
         if covered and awaited <= covered.keys():
