@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import typing as t
 from contextlib import closing
-from dataclasses import dataclass
 
 from .._cluster.context import loaded_rows
 from .._cluster.context.loaded_rows import Crashes
@@ -21,13 +20,13 @@ from .suspect_replicas import NOT_MANAGED, open_context
 from .task import BackupTask
 
 
-@dataclass
 class CrashWatch:
     """The crashes that can have lost the rows of one run. By default these are all in the nodes' logs."""
 
-    task: BackupTask[t.Any]
-    known: Crashes = frozenset()
-    has_seen_crash: bool = False
+    def __init__(self, task: BackupTask[t.Any]) -> None:
+        self.task = task
+        self.known = Crashes()
+        self.has_seen_crash = False
 
     def ignore_earlier_crashes(self) -> None:
         task = self.task

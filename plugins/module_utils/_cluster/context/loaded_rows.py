@@ -14,7 +14,7 @@ import typing as t
 from copy import copy
 
 from ..._common.errors import Reason, TaskError
-from ..._common.log import suppress
+from ..._common.log import log_ignored_error, suppress
 from ..._common.times import parse_duration
 from ..._engine import series_log
 from ..._engine.errors import EngineError
@@ -112,6 +112,7 @@ def _wait_for_checkpoint(ctx: Context, formerly_down: t.Collection[str]) -> _Sig
         except KubeError as error:
             if error.status != 403:
                 raise
+            log_ignored_error()
             return _Sighting(list_crashes(ctx), "this account may not watch pods")
     pending = sorted(awaited - covered.keys())
     if down := [pod for pod in pending if pod not in (*ctx.observed.ready_pods, *formerly_down)]:

@@ -8,7 +8,9 @@ import typing as t
 from dataclasses import dataclass, field, replace
 
 from ..._common.wording import pluralize
+from ..._engine.parse import NodeRow
 from . import ranges
+from .drained_pods import awaits_repair
 from .observed import Observed
 from .ranges import Constraint, Range, Replication
 
@@ -112,6 +114,8 @@ class EngineHealth:
         live_ids = {node.id for node in members if node.is_up or node.id == assumed_live} - {assumed_dead}
         staying_count = sum(not node.is_decommissioning for node in members)
         replication = ranges.find_ranges_lacking_replicas(self.ranges, live_ids, staying_count)
+        if drained := {node.id for node in members if _is_drained_until_repair(observed, node)}:
+            replication = ranges.excuse_ranges_that_need_nodes(replication, drained, live_ids, staying_count)
         # With the option single_replica there is one copy, although the zones ask for 3 or 5. If that copy is lost, the
         # range is unavailable, so none is underreplicated.
         return replace(replication, underreplicated=()) if observed.keeps_single_copy else replication
@@ -148,6 +152,10 @@ class EngineHealth:
             return None
         moved = sum(store.bytes_to_move for store in self.stores if store.node in leaving)
         return moved, sum(store.free_bytes_for_moved_replicas for store in self.stores if store.node in staying)
+
+
+def _is_drained_until_repair(observed: Observed, node: NodeRow) -> bool:
+    return node.is_live and node.is_draining and not node.is_decommissioning and awaits_repair(observed, node.id)
 
 
 def may_hold_replicas(health: EngineHealth | None, node_id: int) -> bool:

@@ -8,9 +8,10 @@ while 16 ranges lacked replicas. Replica lists alone do not suffice, because the
 
 from __future__ import annotations
 
+import itertools
 import re
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 
 @dataclass(frozen=True)
@@ -70,6 +71,18 @@ def find_ranges_lacking_replicas(
         tuple(item for item in ranges if alive[item.id] * 2 <= len(item.replicas)),
         tuple(item for item in ranges if alive[item.id] < needed_replicas(item.desired_replicas, node_count)),
     )
+
+
+def excuse_ranges_that_need_nodes(
+    replication: Replication, drained_ids: t.AbstractSet[int], live_node_ids: t.AbstractSet[int], node_count: int
+) -> Replication:
+    """Do not count ranges as under-replicated if only a drained node could complete them, which takes no replicas."""
+
+    def is_excused(item: Range) -> bool:
+        possible = needed_replicas(item.desired_replicas, node_count - len(drained_ids))
+        return item.replicas <= live_node_ids - drained_ids and len(item.replicas) >= possible
+
+    return replace(replication, underreplicated=tuple(itertools.filterfalse(is_excused, replication.underreplicated)))
 
 
 def format_ranges(ranges: t.Sequence[Range], limit: int = 5) -> str:
