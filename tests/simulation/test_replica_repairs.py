@@ -126,6 +126,15 @@ def test_rebalancing_returns_after_a_killed_repair(clock, resume):
     assert (world.settings[REBALANCING], world.journal.hardened) == ("true", {})
 
 
+def test_repair_does_not_wait_for_a_fifth_replica_that_only_the_drained_node_could_take(clock):
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    world.zone = 5
+    world.ranges = {1: {1, 2, 3, 4, 5}, 2: {2, 3, 5}}
+    for node in (1, 4):
+        world.series_logs[node].starts(tables_with_deleted_devices=[78])
+    assert "all steps are done, but kw-3 (node 4) is suspect" in failure(repair, world, "kw-0").msg
+
+
 def with_drained_pod(clock):
     """Return a world in which the repair of kw-0 has drained the suspect kw-3."""
     world = SeriesWorld(clock, replicas=5, workers=5)

@@ -122,3 +122,15 @@ def test_constraint_matches_the_locality_of_a_node(one, locality, fits):
 
 def test_constraint_is_printed_in_the_syntax_of_the_engine():
     assert for_all("region=a", "rack=1", without=("disk=hdd",)).zone_config_text == "+region=a,+rack=1,-disk=hdd"
+
+
+@pytest.mark.parametrize(
+    ("replicas", "node_count", "is_excused"),
+    [({2, 3, 5}, 5, True), ({2, 3}, 5, False), ({2, 3, 4}, 5, False), ({1, 2, 3, 5}, 5, False), ({2, 3, 5}, 6, False)],
+)
+def test_range_that_only_a_drained_node_could_complete_is_excused(replicas, node_count, is_excused):
+    """Node 1 is down, and node 4 is drained. KWDB adds a fourth replica only if it can add a fifth."""
+    live = set(range(2, node_count + 2))
+    lacking = ranges.find_ranges_lacking_replicas([Range(3, "system", frozenset(replicas), 5)], live, node_count)
+    assert lacking.underreplicated
+    assert (not ranges.excuse_ranges_that_need_nodes(lacking, {4}, live, node_count).underreplicated) == is_excused
