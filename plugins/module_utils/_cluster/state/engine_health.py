@@ -155,7 +155,8 @@ class EngineHealth:
 
 
 def _is_drained_until_repair(observed: Observed, node: NodeRow) -> bool:
-    return node.is_live and node.is_draining and not node.is_decommissioning and awaits_repair(observed, node.id)
+    is_drained = bool(node.is_live and node.is_draining and not node.is_decommissioning)
+    return is_drained and awaits_repair(observed, node.id)
 
 
 def may_hold_replicas(health: EngineHealth | None, node_id: int) -> bool:
