@@ -135,6 +135,24 @@ def test_repair_does_not_wait_for_a_fifth_replica_that_only_the_drained_node_cou
     assert "all steps are done, but kw-3 (node 4) is suspect" in failure(repair, world, "kw-0").msg
 
 
+def test_repair_names_the_cause_if_the_nodes_no_longer_hear_each_other(clock, monkeypatch):
+    world = SeriesWorld(clock, replicas=5, workers=5)
+    world.empty.add((2, 2))
+    answer = world._answer_node_status
+
+    def answer_from_island():
+        """Once node 2 is leaving, tell neither that, nor that node 3 lives."""
+        with monkeypatch.context() as patch:
+            if world.engine[2]["leaving"]:
+                patch.setitem(world.engine[2], "leaving", False)
+                patch.setitem(world.engine[3], "live", False)
+            return answer()
+
+    monkeypatch.setattr(world, "_answer_node_status", answer_from_island)
+    with refused("timeout", "not marked as leaving.*takes kw-2 for dead.*delete one ready pod"):
+        repair(world, "kw-1")
+
+
 def with_drained_pod(clock):
     """Return a world in which the repair of kw-0 has drained the suspect kw-3."""
     world = SeriesWorld(clock, replicas=5, workers=5)

@@ -120,6 +120,7 @@ def _build_timeout_error(ctx: Context, verdict: Verdict, step_id: str, seconds: 
     cause = _add_creation_error_to_verdict(ctx, verdict).why
     kube_node_problem = _explain_kube_node_problem(ctx, verdict.pod)
     hints = _explain_why_no_pod_serves(ctx) + _explain_unreachable_peers(ctx, verdict.pod)
+    hints += _explain_split_gossip(ctx)
     return TaskError(
         f"{cause}, unchanged for {format_rounded_duration(seconds)}{kube_node_problem}",
         Reason.TIMEOUT,
@@ -144,6 +145,18 @@ def _explain_why_no_pod_serves(ctx: Context) -> str:
     return (
         f" No pod serves. The cluster was initialised before ({observed.cluster_id or 'the journal says so'}), so it "
         "is never initialised again: bring back the volumes of more than half of its nodes."
+    )
+
+
+def _explain_split_gossip(ctx: Context) -> str:
+    """Return what to do if the database takes the nodes of ready pods for dead; else ""."""
+    nodes = {pod: ctx.observed.database_node_of(pod) for pod in ctx.observed.ready_pods}
+    unheard = [pod for pod, node in nodes.items() if node and not node.is_live and not node.is_decommissioning]
+    if not unheard:
+        return ""
+    return (
+        f" The database takes {', '.join(unheard)} for dead, although Kubernetes reports them ready. If they do run, the "
+        "nodes have split into groups that exchange no gossip. Then delete one ready pod first (docs/en/known-issues.md)."
     )
 
 
