@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Lets a restore or rebuild wait for the checkpoint that secures its rows. Only the nodes' logs show it."""
+"""Lets a restore or rebuild wait for the checkpoint that secures its rows, and check the replicas after a crash."""
 
 from __future__ import annotations
 

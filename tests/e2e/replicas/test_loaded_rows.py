@@ -24,7 +24,7 @@ ROWS = [(1, device, f"hall {device}") for device in range(1, 61)]
 
 @pytest.fixture
 def site(tmp_path):
-    """Yield a single node with a backup of a table that loses rows in a crash, on 3.2.1 and on 3.2.2."""
+    """Yield a single node with a backup of a table that loses rows in a crash on 3.2.1."""
     with temporary_place(tmp_path) as place:
         options = {"backup_location": str(tmp_path / "backups"), "deletion_protection": False}
         site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, **options)
