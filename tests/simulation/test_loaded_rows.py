@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.names import Names
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._kube.errors import KubeError
-from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.checkpoints import CrashWatch
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._recovery.crash_watch import CrashWatch
 
 from tests.support.cluster.runs import KW, run_once
 from tests.support.cluster.series_world import INTERVAL, SeriesWorld
@@ -96,8 +96,24 @@ def test_restore_fails_with_the_repair_if_the_crash_has_left_a_replica_short(wor
     restore = Restore(world)
     world.kill(2)
     world.empty.add((1, 2))
-    with fails_with("replicas_equal", "all rows are loaded, but a node has crashed, and kw-1 (node 2) is damaged"):
+    with fails_with("replicas_equal", "all rows are loaded, but kw-1 (node 2) is damaged"):
         restore.finish()
+
+
+def test_continued_restore_checks_the_replicas_although_its_first_run_has_secured_the_rows(world):
+    continued = Restore(world)
+    world.kill(2)
+    world.empty.add((1, 2))
+    with fails_with("replicas_equal", "kw-1 (node 2) is damaged"):
+        continued.watch.check_replicas_after_crash()
+
+
+def test_rebuild_checks_the_replicas_without_a_crash_unless_that_is_waived(world):
+    rebuild = Restore(world)
+    world.empty.add((1, 2))
+    rebuild.watch.check_replicas(waive=["replicas_equal"])
+    with fails_with("replicas_equal", "all rows are loaded, but kw-1 (node 2) is damaged"):
+        rebuild.watch.check_replicas(waive=[])
 
 
 def test_restore_gives_up_if_a_node_keeps_crashing(world):

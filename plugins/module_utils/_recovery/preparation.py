@@ -31,7 +31,8 @@ from .._common.wording import pluralize, user_option_name
 from .._engine.durability import AUTO, WAL_LEVEL, Mode, find_mode_of_level
 from .._kube.deletion import delete_if_own
 from .._sql.objects.declared import parse_declared_objects
-from . import checkpoints, migration, old_cluster, workers
+from . import migration, old_cluster, workers
+from .crash_watch import CrashWatch
 from .logins import plan_logins
 from .run import RebuildRun
 from .task import BackupTask, ChangeCluster, Result
@@ -70,7 +71,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         backup = saved_identity.add_to(backup)
     kept_passwords = {} if state else observed.decoded_secret_data(names.users)
     plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
-    watch = checkpoints.CrashWatch(task)  # the cluster is new, and may have crashed between two runs
+    watch = CrashWatch(task)  # the cluster is new, and may have crashed between two runs
     run = RebuildRun(
         client=client,
         names=names,
@@ -87,6 +88,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         session_count=options.parallel,
         accept_differences=options.accept_differences,
         secure_rows=watch.secure_rows,
+        check_replicas=partial(watch.check_replicas, requested.get("waive", ())),
     )
     checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
     _refuse_foreign_objects(run, observed)
@@ -115,7 +117,6 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
     try:
         if source:
             call.show(migration.check_no_later_writes(source, location, backup))
-        watch.check_replicas_after_crash()
     except TaskError as error:
         error.facts.update(changed=True, warnings=result["warnings"])
         raise

@@ -27,7 +27,8 @@ from .._common.times import format_duration, format_utc
 from .._common.wording import pluralize
 from .._kube.client import Client
 from .._kube.errors import KubeError
-from . import checkpoints, workers
+from . import workers
+from .crash_watch import CrashWatch
 from .task import BackupTask, Result
 
 
@@ -55,7 +56,7 @@ def restore(
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan)
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
-    watch = checkpoints.CrashWatch(task)
+    watch = CrashWatch(task)
     keeps_series = not (is_drill or task.call.check) and any(table.item.series for table in plan.tables)
     if keeps_series and not (leftovers.partly_loaded or leftovers.completed):  # else they may have hit its first run
         watch.ignore_earlier_crashes()
@@ -66,9 +67,10 @@ def restore(
             f"interrupted restores have left the tables {', '.join(leftovers.of_others)}. Drop them if nobody needs them."
         )
     try:
-        watch.check_replicas_after_crash()
+        if keeps_series:
+            watch.check_replicas_after_crash()
     except TaskError as error:
-        error.facts.update(warnings=result["warnings"])
+        error.facts.update(changed=True, warnings=result["warnings"])
         raise
     if saved_identity:
         return result | {"identity": "opened"}

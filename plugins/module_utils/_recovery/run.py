@@ -5,7 +5,7 @@
 1. Schema: create the saved Secrets and the cluster. Restore everything but the rows of time series. Clients can write.
 2. History: apply the inventory's users and other SQL objects. Load the rows of time series, the newest first.
    A table or a part that is not whole stops nothing else. The run fails after this phase, and the next one tries again.
-3. Deploy: apply the whole inventory, with streams and the backup schedule.
+3. Deploy: apply the whole inventory, with streams and the backup schedule. Check the replicas of time series.
 """
 
 from __future__ import annotations
@@ -62,6 +62,7 @@ class RebuildRun:
     session_count: int
     accept_differences: bool
     secure_rows: restore.SecureRows
+    check_replicas: t.Callable[[], None]
     run_workers: RunWorkers | None = None
 
     def __post_init__(self) -> None:
@@ -108,6 +109,7 @@ class RebuildRun:
                 self._finish_history(self.connect())
         result = self.deploy()
         self.guard.check()  # during a pause, a deployment may succeed and leave steps for later
+        self.check_replicas()  # before the last record, after which a run has nothing to do
         self._record(phase=Phase.DONE)
         return result
 

@@ -3,11 +3,12 @@
 """On the real database: a crash during or right after a restore or rebuild loses none of the loaded rows."""
 
 import csv
+import json
 
 import pytest
 
-from tests.e2e.replicas.cluster import NAME, Site
-from tests.e2e.replicas.wrong_values import kill_and_await_restart
+from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair
+from tests.e2e.replicas.wrong_values import kill_and_await_restart, mix_up_devices
 from tests.support.kind.kindlab import IMAGE, Process, temporary_place, until
 from tests.support.kind.lostnodes import kill_container
 
@@ -69,3 +70,30 @@ def test_rebuilt_history_survives_a_crash_during_the_run(site):
     site.must_play("remove", volumes="wipe")
     assert CRASHED in play_with_crash(site, "rebuild", in_wait=2)
     assert read_rows(site, NAME) == ROWS
+
+
+def reopen_last_phase_of_rebuild(place):
+    """Leave the record of a run that was killed just before its end."""
+    record = json.loads(place.get("configmap", f"{NAME}-rebuild")["data"]["rebuild"])
+    place.patch("configmap", f"{NAME}-rebuild", {"data": {"rebuild": json.dumps(record | {"phase": "deploy"})}})
+
+
+def test_continued_rebuild_fails_until_the_suspect_node_is_repaired(tmp_path):
+    with temporary_place(tmp_path) as place:
+        site = Site(place, IMAGE, seed=1, backup_location=str(tmp_path / "backups"), deletion_protection=False)
+        site.readings.write_history(10_000)
+        site.must_play("backup")
+        site.must_play("remove", volumes="wipe")
+        assert "replicas equal" in site.must_play("rebuild")
+        site.readings.addresses[:] = place.addresses(f"{NAME}-public")
+        site.await_calm()
+        mix_up_devices(site, [0])
+        if site.check_replicas()["answer"] == "equal":
+            pytest.skip("this release does not mix up devices")
+        reopen_last_phase_of_rebuild(place)
+        for _run in range(2):
+            has_succeeded, output = site.run(site.build_command("rebuild"))
+            assert (has_succeeded, "all rows are loaded, but" in output) == (False, True)
+        assert site.run(find_printed_repair(output))[0]
+        assert "replicas equal" in site.must_play("rebuild")
+        assert site.readings.find_wrong_devices() == []

@@ -16,7 +16,7 @@ import pytest
 from tests.e2e.replicas.cluster import LOST_WRITE, NAME, Site, find_printed_repair, playbook_of, small_disks
 from tests.e2e.replicas.nemesis import AWAY, FULL_DISK, KILL, RECEIVER, SENDER, Fault, Nemesis
 from tests.support.background import repeating
-from tests.support.kind.kindlab import IMAGE, temporary_place, until
+from tests.support.kind.kindlab import IMAGE, is_ready, temporary_place, until
 
 pytestmark = [
     pytest.mark.thorough,
@@ -29,6 +29,7 @@ ROWS = 1_000_000
 COPY_BYTES = 1_500_000
 LAST_CHECK_SECONDS = 15  # a fault that comes so late in a run may come after its last check
 MOST_ATTEMPTS = 8
+SPLIT_GOSSIP = "exchange no gossip"
 
 
 class Operator:
@@ -57,7 +58,10 @@ class Operator:
             with self.nemesis.lurking(fault, patience=20 if playbook_of(command) == "restart" else 150):
                 has_succeeded, output = self.site.run(command)
                 ended = time.time()
-        self.site.await_calm()
+        if SPLIT_GOSSIP in output:
+            self._delete_ready_pod()  # a pod that is being replaced stays down until the next run
+        else:
+            self.site.await_calm()
         outcome = "succeeded" if has_succeeded else f"stopped: {summarize_failure(output)}"
         if has_succeeded and LOST_WRITE in output:
             self._correct_values()
@@ -100,6 +104,12 @@ class Operator:
                 return
             command = find_printed_repair(output) or command
         pytest.fail("the repairs do not end")
+
+    def _delete_ready_pod(self):
+        place = self.site.place
+        pod = next(name for name, pod in sorted(place.pods(NAME).items()) if is_ready(pod))
+        place.kubectl("delete", "pod", pod)
+        self._record("split gossip", None, f"deleted {pod}")
 
     def _correct_values(self):
         """Do what the manual says for a range whose bad replica the database has copied over all others."""

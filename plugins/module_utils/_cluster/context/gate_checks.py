@@ -10,8 +10,10 @@ from dataclasses import replace
 from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.log import log_ignored_error
 from ..._common.remedy import Remedy
+from ..gates import replicas
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import Step
+from ..state.replica_check import ReplicaCheck, describe_coverage, describe_repair
 from ..state.revisions import is_processed_by_controller
 from ..state.verdict import DONE, Verdict
 from .context import Context
@@ -102,3 +104,16 @@ def refuse_failed_gates(ctx: Context, gates: t.Sequence[Gate], step: Step) -> No
         gates=[item.to_module_result() for item in judged],
         resumable=gate.name not in _PERMANENT_REFUSALS,
     )
+
+
+def end_with_replica_check(ctx: Context, check: ReplicaCheck, achieved: str, waive: t.Collection[str]) -> None:
+    """Say what was compared. Raise TaskError with the repair if a replica is damaged or suspect."""
+    if not check:
+        return
+    ctx.report_progress(f"replicas {check.answer}: {describe_coverage(check)}")
+    gate = replicas.check_replicas_are_equal(check, ctx.observed)
+    if select_failed_gates(mark_waived_gates([gate], waive)):
+        sentence, repair = describe_repair(check, ctx.observed)
+        cause = f"{achieved}, but {gate.sentence}"
+        advice = f"{sentence} {repair.format_command()}"
+        raise TaskError(cause, gate.name, advice, remedies=[repair], gates=[gate.to_module_result()])

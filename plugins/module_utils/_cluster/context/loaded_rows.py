@@ -21,8 +21,10 @@ from ..._engine.errors import EngineError
 from ..._engine.series_log import CHECKPOINT_INTERVAL, Checkpoints
 from ..._kube.errors import KubeError
 from ..state.releases import running_releases
+from ..state.verdict import DONE, Verdict
 from .context import Context
 from .pod_scripts import run_in_each_pod
+from .waiting import wait_until_done
 
 Crashes = frozenset[tuple[str, float]]  # each is a pod, and the Unix time at which it has started again
 
@@ -98,22 +100,28 @@ def _wait_for_checkpoint(ctx: Context, formerly_down: t.Collection[str]) -> _Sig
     first: dict[str, Checkpoints] = {}
     covered: dict[str, Crashes] = {}
     awaited = set(ctx.observed.expected_pods()).difference(formerly_down)
-    while time.monotonic() < deadline:
+
+    def check_checkpoints() -> Verdict:
         ctx.refresh_pods()
         awaited.update(ctx.observed.ready_pods)
         for pod, output in run_in_each_pod(ctx, awaited - covered.keys(), series_log.READ_CHECKPOINTS).items():
             checkpoints = series_log.parse_checkpoints(output)
             if checkpoints and checkpoints.complete_until > first.setdefault(pod, checkpoints).begun_at:
-                covered |= _read_crashes(ctx, [pod])
-        if covered and awaited <= covered.keys():
-            return _Sighting(Crashes().union(*covered.values()))
-        try:
-            ctx.wait_for_pod_change()
-        except KubeError as error:
-            if error.status != 403:
-                raise
-            log_ignored_error()
-            return _Sighting(list_crashes(ctx), "this account may not watch pods")
+                covered.update(_read_crashes(ctx, [pod]))
+        if (covered and awaited <= covered.keys()) or time.monotonic() > deadline:
+            return DONE
+        why = f"{', '.join(sorted(awaited - covered.keys()))} has not logged one yet"
+        return Verdict.not_yet(why, may_last=_LONGEST_WAIT * 2)
+
+    try:
+        wait_until_done(ctx, check_checkpoints, "checkpoint")
+    except KubeError as error:
+        if error.status != 403:
+            raise
+        log_ignored_error()
+        return _Sighting(list_crashes(ctx), "this account may not watch pods")
+    if covered and awaited <= covered.keys():
+        return _Sighting(Crashes().union(*covered.values()))
     pending = sorted(awaited - covered.keys())
     if down := [pod for pod in pending if pod not in (*ctx.observed.ready_pods, *formerly_down)]:
         raise TaskError(f"{', '.join(down)} is down, and may have lost loaded rows", Reason.TIMEOUT, _REMEDY)

@@ -26,7 +26,7 @@ class Phase(StrEnum):
 
     SCHEMA = "schema"  # create the cluster, and restore everything but the rows of time series
     HISTORY = "history"  # load these rows, while clients use the cluster
-    DEPLOY = "deploy"  # create what has waited for all rows
+    DEPLOY = "deploy"  # create what has waited for all rows, and check the replicas
     DONE = "done"
 
 
@@ -74,7 +74,7 @@ class Rebuild:
         if self.phase is Phase.SCHEMA:
             return f"not open yet: playbook rebuild has to restore tables and users of backup {self.backup}"
         if self.phase is Phase.DEPLOY:
-            return "the history is back; playbook rebuild has to start streams and backups"
+            return "the history is back; playbook rebuild has to start streams and backups, and check the replicas"
         text = f"{self.percent} % of the history is loaded"
         if self.reaches:
             text += f", all values back to {self.reaches}"

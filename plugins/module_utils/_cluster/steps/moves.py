@@ -7,17 +7,15 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ..._common.errors import TaskError
 from ..context import replica_check
 from ..context.context import Context
-from ..context.gate_checks import wait_for_gates
+from ..context.gate_checks import end_with_replica_check, wait_for_gates
 from ..gates import replicas, scale
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import OldStoreStep, ReplaceStep, Step
 from ..plan.step_kinds import Kind, Trait, parse_step_id
 from ..state import lost_node
 from ..state.lost_node import Loss
-from ..state.replica_check import describe_coverage, describe_repair
 from . import checkpoints, rebalancing
 from .part import Part
 
@@ -106,14 +104,7 @@ def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
     if Trait.MOVES_DATA not in traits and not has_started_nodes:
         return
     check = replica_check.check_replicas_once(ctx, None if Trait.MOVES_DATA in traits else replica_check.STATUS_SECONDS)
-    if check:
-        ctx.report_progress(f"replicas {check.answer}: {describe_coverage(check)}")
-        gate = replicas.check_replicas_are_equal(check, ctx.observed)
-        if select_failed_gates(mark_waived_gates([gate], ctx.spec.waive)):
-            cause = f"all steps are done, but {gate.sentence}"
-            sentence, repair = describe_repair(check, ctx.observed)
-            advice = f"{sentence} {repair.format_command()}"
-            raise TaskError(cause, gate.name, advice, remedies=[repair], gates=[gate.to_module_result()])
+    end_with_replica_check(ctx, check, "all steps are done", ctx.spec.waive)
 
 
 BEFORE = Part(prepare_move, changes_cluster=False)  # the run restores the interval of checkpoints when it ends

@@ -1,0 +1,77 @@
+# Copyright (c) 2026, kaiwudb.kubernetes contributors
+# SPDX-License-Identifier: Apache-2.0
+"""Lets a restore or rebuild wait for the checkpoint that secures its rows, and check the replicas at its end."""
+
+from __future__ import annotations
+
+import typing as t
+from contextlib import closing
+
+from .._cluster.context import loaded_rows
+from .._cluster.context.context import Context
+from .._cluster.context.gate_checks import end_with_replica_check
+from .._cluster.context.loaded_rows import Crashes
+from .._cluster.context.replica_check import check_replicas
+from .._common.log import suppress
+from .._engine.doubtful_crashes import warn_of_crashes
+from .._kube.errors import KubeError
+from .suspect_replicas import NOT_MANAGED, open_context
+from .task import BackupTask
+
+
+class CrashWatch:
+    """The crashes that can have lost the rows of one run. By default these are all in the nodes' logs."""
+
+    def __init__(self, task: BackupTask[t.Any]) -> None:
+        self.task = task
+        self.earlier = Crashes()
+        self.made_good = Crashes()  # after these, the rows have been loaded again
+        self.obstacle = NOT_MANAGED  # why there is no context
+
+    def ignore_earlier_crashes(self) -> None:
+        with suppress(KubeError):
+            if ctx := self._open_context():
+                with closing(ctx):
+                    self.earlier = loaded_rows.list_crashes(ctx)
+
+    def secure_rows(self, load_again: t.Callable[[], None]) -> None:
+        task = self.task
+        if ctx := self._open_context():
+            with closing(ctx):
+                self.made_good |= loaded_rows.secure_rows(ctx, self.earlier | self.made_good, load_again, task.warn)
+        else:
+            task.warn(loaded_rows.describe_unsecured_rows(task.names.name, self.obstacle))
+
+    def check_replicas_after_crash(self) -> None:
+        """Check the replicas if the logs show a crash, which may have hit an interrupted run."""
+        if ctx := self._open_context():
+            with closing(ctx):
+                if loaded_rows.list_crashes(ctx) - self.earlier:
+                    self._check_replicas(ctx, ())
+
+    def check_replicas(self, waive: t.Collection[str]) -> None:
+        if ctx := self._open_context():
+            with closing(ctx):
+                self._check_replicas(ctx, waive)
+
+    def _check_replicas(self, ctx: Context, waive: t.Collection[str]) -> None:
+        """Raise TaskError if a replica is damaged or suspect. The comparison has read only one of each range."""
+        name = self.task.names.name
+        ctx.refresh_database_nodes()
+        check = check_replicas(ctx, ctx.spec.wait_timeout)
+        for warning in warn_of_crashes(name, check.crashes):
+            self.task.warn(warning)
+        end_with_replica_check(ctx, check, "all rows are loaded", waive)
+        if check.gaps:
+            self.task.warn(f"{name}: not all replicas are checked, because {'; '.join(check.gaps)}. Run status later.")
+
+    def _open_context(self) -> Context | None:
+        """Return a context, which the caller closes; None if the cluster is not managed or may not be read."""
+        task = self.task
+        try:
+            return open_context(task.client, task.names, task.call)
+        except KubeError as error:
+            if error.status != 403:
+                raise
+            self.obstacle = str(error)
+            return None
