@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
-"""On the real database: a crash during or right after a restore or rebuild loses none of the loaded rows."""
+"""On the real database: a crash during or right after a restore, rebuild or rollback loses none of the loaded rows."""
 
 import csv
 import json
+from contextlib import contextmanager
 
 import pytest
 
@@ -11,6 +12,7 @@ from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair
 from tests.e2e.replicas.wrong_values import kill_and_await_restart, mix_up_devices
 from tests.support.kind.kindlab import IMAGE, Process, temporary_place, until
 from tests.support.kind.lostnodes import kill_container
+from tests.support.kind.rollbacks import OLD, ROLL_BACK, UPGRADE
 
 pytestmark = [
     pytest.mark.thorough,
@@ -23,16 +25,26 @@ CRASHED = "has crashed, so the rows of time series are compared again"
 ROWS = [(1, device, f"hall {device}") for device in range(1, 61)]
 
 
+@contextmanager
+def single_node(home, image):
+    with temporary_place(home) as place:
+        options = {"backup_location": str(home / "backups"), "deletion_protection": False}
+        yield Site(place, image, seed=1, replicas=1, single_node=True, **options)
+
+
+def write_rows(site):
+    """Fill a table that loses rows in a crash on 3.2.1."""
+    columns = "(ts TIMESTAMPTZ NOT NULL, v INT) TAGS (d INT NOT NULL, hall VARCHAR(20)) PRIMARY TAGS (d)"
+    site.readings.execute(f"CREATE TABLE {NAME}.narrow {columns}")
+    values = ",".join(str((1700000000001, *row)) for row in ROWS)
+    site.readings.execute(f"INSERT INTO {NAME}.narrow VALUES {values}")
+
+
 @pytest.fixture
 def site(tmp_path):
-    """Yield a single node with a backup of a table that loses rows in a crash on 3.2.1."""
-    with temporary_place(tmp_path) as place:
-        options = {"backup_location": str(tmp_path / "backups"), "deletion_protection": False}
-        site = Site(place, IMAGE, seed=1, replicas=1, single_node=True, **options)
-        columns = "(ts TIMESTAMPTZ NOT NULL, v INT) TAGS (d INT NOT NULL, hall VARCHAR(20)) PRIMARY TAGS (d)"
-        site.readings.execute(f"CREATE TABLE {NAME}.narrow {columns}")
-        values = ",".join(str((1700000000001, *row)) for row in ROWS)
-        site.readings.execute(f"INSERT INTO {NAME}.narrow VALUES {values}")
+    """Yield a single node with a backup of the rows."""
+    with single_node(tmp_path, IMAGE) as site:
+        write_rows(site)
         site.must_play("backup")
         yield site
 
@@ -70,6 +82,15 @@ def test_rebuilt_history_survives_a_crash_during_the_run(site):
     site.must_play("remove", volumes="wipe")
     assert CRASHED in play_with_crash(site, "rebuild", in_wait=2)
     assert read_rows(site, NAME) == ROWS
+
+
+@pytest.mark.needs("pair")
+def test_newer_rows_survive_a_crash_during_a_rollback(tmp_path):
+    with single_node(tmp_path, OLD) as site:
+        site.must_play("upgrade", **UPGRADE, waive="ranges_steady")
+        write_rows(site)
+        assert CRASHED in play_with_crash(site, "upgrade", in_wait=1, **ROLL_BACK, waive="ranges_steady")
+        assert read_rows(site, NAME) == ROWS
 
 
 def reopen_last_phase_of_rebuild(place):
