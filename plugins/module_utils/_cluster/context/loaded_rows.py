@@ -110,7 +110,7 @@ def _wait_for_checkpoint(ctx: Context, formerly_down: t.Collection[str]) -> _Sig
                 covered.update(_read_crashes(ctx, [pod]))
         if (covered and awaited <= covered.keys()) or time.monotonic() > deadline:
             return DONE
-        why = f"{', '.join(sorted(awaited - covered.keys()))} has not logged one yet"
+        why = f"not yet in the log of {', '.join(sorted(awaited - covered.keys()))}"
         return Verdict.not_yet(why, may_last=_LONGEST_WAIT * 2)
 
     try:
