@@ -26,7 +26,7 @@ class Restore:
         self.repeated_at = []
         task = Mock(client=world, names=Names(KW["name"], KW["namespace"]), call=ModuleCall())
         task.warn = self.warnings.append
-        self.watch = CrashWatch(task)
+        self.watch = CrashWatch(task, Mock(tables=[]))
         self.watch.ignore_earlier_crashes()
 
     def load_again(self):
@@ -36,7 +36,7 @@ class Restore:
         """Return the seconds of waiting."""
         began = self.clock.now
         self.watch.secure_rows(self.load_again)
-        self.watch.check_replicas_after_crash()
+        self.watch.end_restore()
         return self.clock.now - began
 
 
@@ -96,7 +96,7 @@ def test_restore_fails_with_the_repair_if_the_crash_has_left_a_replica_short(wor
     restore = Restore(world)
     world.kill(2)
     world.empty.add((1, 2))
-    with fails_with("replicas_equal", "all rows are loaded, but kw-1 (node 2) is damaged"):
+    with fails_with("replicas_equal", "the restore has loaded all rows, but kw-1 (node 2) is damaged"):
         restore.finish()
 
 
@@ -105,15 +105,17 @@ def test_continued_restore_checks_the_replicas_although_its_first_run_has_secure
     world.kill(2)
     world.empty.add((1, 2))
     with fails_with("replicas_equal", "kw-1 (node 2) is damaged"):
-        continued.watch.check_replicas_after_crash()
+        continued.watch.end_restore()
 
 
 def test_rebuild_checks_the_replicas_without_a_crash_unless_that_is_waived(world):
     rebuild = Restore(world)
     world.empty.add((1, 2))
-    rebuild.watch.check_replicas(waive=["replicas_equal"])
-    with fails_with("replicas_equal", "all rows are loaded, but kw-1 (node 2) is damaged"):
-        rebuild.watch.check_replicas(waive=[])
+    rebuild.watch.end_rebuild(waive=["replicas_equal"])
+    with fails_with(
+        "replicas_equal", "run the rebuild again after the repair. It has loaded all rows, but kw-1 (node 2) is damaged"
+    ):
+        rebuild.watch.end_rebuild(waive=[])
 
 
 def test_restore_gives_up_if_a_node_keeps_crashing(world):

@@ -133,6 +133,7 @@ _FATAL = re.compile(
     r"^(?:F\d{6} [\d:.]+ \d+ \S+ +|panic: |fatal error: |ERROR: )(.+?)(?=^ERROR: |^goroutine |^\S+\n\t|^Failed running |\Z)",
     re.MULTILINE | re.DOTALL,
 )
+_ASSERTION = re.compile(r"(\b\w+\.\w+:\d+: .*Assertion `.*' failed)")  # of the time series engine
 _SHOWN_LOG_LINES = 20  # how many lines of a log are shown to the user
 
 
@@ -141,7 +142,7 @@ def find_crash_cause(log: str) -> tuple[str, list[str]]:
 
     Without one, return the log's end. Usually that is only `Failed running "start"` or the end of a stack trace.
     """
-    match = _FATAL.search(log)
+    match = _FATAL.search(log) or _ASSERTION.search(log)
     if match is None:
         return _find_last_meaningful_line(log), log.strip().splitlines()[-_SHOWN_LOG_LINES:]
     return " ".join(match[1].split()), log[match.start() :].strip().splitlines()[:_SHOWN_LOG_LINES]

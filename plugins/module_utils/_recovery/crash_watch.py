@@ -7,11 +7,13 @@ from __future__ import annotations
 import typing as t
 from contextlib import closing
 
+from .._backup.restoring.restore_plan import RestorePlan
 from .._cluster.context import loaded_rows
 from .._cluster.context.context import Context
 from .._cluster.context.gate_checks import end_with_replica_check
 from .._cluster.context.loaded_rows import Crashes
 from .._cluster.context.replica_check import check_replicas
+from .._cluster.state.replica_check import LoadedBackup
 from .._common.log import suppress
 from .._engine.doubtful_crashes import warn_of_crashes
 from .._kube.errors import KubeError
@@ -22,8 +24,9 @@ from .task import BackupTask
 class CrashWatch:
     """The crashes that can have lost the rows of one run. By default these are all in the nodes' logs."""
 
-    def __init__(self, task: BackupTask[t.Any]) -> None:
+    def __init__(self, task: BackupTask[t.Any], plan: RestorePlan) -> None:
         self.task = task
+        self.plan = plan
         self.earlier = Crashes()
         self.made_good = Crashes()  # after these, the rows have been loaded again
         self.obstacle = NOT_MANAGED  # why there is no context
@@ -42,26 +45,29 @@ class CrashWatch:
         else:
             task.warn(loaded_rows.describe_unsecured_rows(task.names.name, self.obstacle))
 
-    def check_replicas_after_crash(self) -> None:
+    def end_restore(self) -> None:
         """Check the replicas if the logs show a crash, which may have hit an interrupted run."""
         if ctx := self._open_context():
             with closing(ctx):
                 if loaded_rows.list_crashes(ctx) - self.earlier:
-                    self._check_replicas(ctx, ())
+                    self._check_replicas(ctx, "the restore has loaded all rows")
 
-    def check_replicas(self, waive: t.Collection[str]) -> None:
+    def end_rebuild(self, waive: t.Collection[str]) -> None:
         if ctx := self._open_context():
             with closing(ctx):
-                self._check_replicas(ctx, waive)
+                self._check_replicas(ctx, "run the rebuild again after the repair. It has loaded all rows", waive)
 
-    def _check_replicas(self, ctx: Context, waive: t.Collection[str]) -> None:
+    def _check_replicas(self, ctx: Context, achieved: str, waive: t.Collection[str] = ()) -> None:
         """Raise TaskError if a replica is damaged or suspect. The comparison has read only one of each range."""
         name = self.task.names.name
         ctx.refresh_database_nodes()
         check = check_replicas(ctx, ctx.spec.wait_timeout)
         for warning in warn_of_crashes(name, check.crashes):
             self.task.warn(warning)
-        end_with_replica_check(ctx, check, "all rows are loaded", waive)
+        saved_names = {
+            f"{table.database}.{table.name}": f"{table.item.database}.{table.item.name}" for table in self.plan.tables
+        }
+        end_with_replica_check(ctx, check, achieved, waive, LoadedBackup(self.plan.backup.folder, saved_names))
         if check.gaps:
             self.task.warn(f"{name}: not all replicas are checked, because {'; '.join(check.gaps)}. Run status later.")
 

@@ -71,7 +71,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         backup = saved_identity.add_to(backup)
     kept_passwords = {} if state else observed.decoded_secret_data(names.users)
     plan = replace(restore_plan.plan_restore(backup, None, None, users_and_settings.INCLUDE), history_later=True)
-    watch = CrashWatch(task)  # the cluster is new, and may have crashed between two runs
+    watch = CrashWatch(task, plan)  # the cluster is new, and may have crashed between two runs
     run = RebuildRun(
         client=client,
         names=names,
@@ -88,7 +88,7 @@ def rebuild(task: BackupTask[RebuildOptions], requested: Options, deploy: Change
         session_count=options.parallel,
         accept_differences=options.accept_differences,
         secure_rows=watch.secure_rows,
-        check_replicas=partial(watch.check_replicas, requested.get("waive", ())),
+        check_replicas=partial(watch.end_rebuild, requested.get("waive", ())),
     )
     checked = deploy(requested if state else _adapt_to_empty_cluster(requested, backup), replace(call, check=True))
     _refuse_foreign_objects(run, observed)

@@ -56,7 +56,7 @@ def restore(
         warn_of_other_database(task.client, names, session.query_as_text, task.warn_at_once)
         leftovers = restore_obstacles.check_target_and_find_leftovers(session, plan)
     task.call.show(f"using backup {backup.folder}, as of {backup.formatted_time}")
-    watch = CrashWatch(task)
+    watch = CrashWatch(task, plan)
     keeps_series = not (is_drill or task.call.check) and any(table.item.series for table in plan.tables)
     if keeps_series and not (leftovers.partly_loaded or leftovers.completed):  # else they may have hit its first run
         watch.ignore_earlier_crashes()
@@ -68,7 +68,7 @@ def restore(
         )
     try:
         if keeps_series:
-            watch.check_replicas_after_crash()
+            watch.end_restore()
     except TaskError as error:
         error.facts.update(changed=True, warnings=result["warnings"])
         raise

@@ -9,6 +9,7 @@ from contextlib import contextmanager
 import pytest
 
 from tests.e2e.replicas.cluster import NAME, Site, find_printed_repair
+from tests.e2e.replicas.readings import TABLE
 from tests.e2e.replicas.wrong_values import kill_and_await_restart, mix_up_devices
 from tests.support.kind.kindlab import IMAGE, Process, temporary_place, until
 from tests.support.kind.lostnodes import kill_container
@@ -114,7 +115,31 @@ def test_continued_rebuild_fails_until_the_suspect_node_is_repaired(tmp_path):
         reopen_last_phase_of_rebuild(place)
         for _run in range(2):
             has_succeeded, output = site.run(site.build_command("rebuild"))
-            assert (has_succeeded, "all rows are loaded, but" in output) == (False, True)
+            assert (has_succeeded, "run the rebuild again after the repair" in output) == (False, True)
         assert site.run(find_printed_repair(output))[0]
         assert "replicas equal" in site.must_play("rebuild")
         assert site.readings.find_wrong_devices() == []
+
+
+def test_repair_of_a_rebuilt_single_node_restores_the_backup_of_the_rebuild(tmp_path):
+    with single_node(tmp_path, IMAGE) as site:
+        site.readings.write_history(10_000)
+        saved_totals = dict(site.readings.totals)
+        site.must_play("backup")
+        site.must_play("remove", volumes="wipe")
+        site.must_play("rebuild")
+        site.readings.addresses[:] = site.place.addresses(f"{NAME}-public")
+        mix_up_devices(site, [0])
+        reopen_last_phase_of_rebuild(site.place)
+        has_succeeded, output = site.run(site.build_command("rebuild"))
+        if "replicas suspect" not in output:
+            pytest.skip("this release does not mix up devices")
+        assert not has_succeeded
+        assert not site.run(site.build_command("backup"))[0]  # the new cluster's only backup is suspect
+        assert site.run(find_printed_repair(output))[0]
+        rows = site.readings.execute(
+            f"SELECT device, count(reading), sum(reading) FROM {TABLE}_restored GROUP BY device"
+        )
+        assert {device: (count, total) for device, count, total in rows} == saved_totals
+        site.accept_values()
+        site.must_play("rebuild")

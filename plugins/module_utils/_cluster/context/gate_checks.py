@@ -13,7 +13,7 @@ from ..._common.remedy import Remedy
 from ..gates import replicas
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import Step
-from ..state.replica_check import ReplicaCheck, describe_coverage, describe_repair
+from ..state.replica_check import LoadedBackup, ReplicaCheck, describe_coverage, describe_repair
 from ..state.revisions import is_processed_by_controller
 from ..state.verdict import DONE, Verdict
 from .context import Context
@@ -106,14 +106,16 @@ def refuse_failed_gates(ctx: Context, gates: t.Sequence[Gate], step: Step) -> No
     )
 
 
-def end_with_replica_check(ctx: Context, check: ReplicaCheck, achieved: str, waive: t.Collection[str]) -> None:
+def end_with_replica_check(
+    ctx: Context, check: ReplicaCheck, achieved: str, waive: t.Collection[str], loaded: LoadedBackup | None = None
+) -> None:
     """Say what was compared. Raise TaskError with the repair if a replica is damaged or suspect."""
     if not check:
         return
     ctx.report_progress(f"replicas {check.answer}: {describe_coverage(check)}")
     gate = replicas.check_replicas_are_equal(check, ctx.observed)
     if select_failed_gates(mark_waived_gates([gate], waive)):
-        sentence, repair = describe_repair(check, ctx.observed)
+        sentence, repair = describe_repair(check, ctx.observed, loaded)
         cause = f"{achieved}, but {gate.sentence}"
         advice = f"{sentence} {repair.format_command()}"
         raise TaskError(cause, gate.name, advice, remedies=[repair], gates=[gate.to_module_result()])

@@ -16,9 +16,10 @@ from .engine_health import EngineHealth
 from .observed import Observed
 from .releases import find_other_releases
 
-# What KWDB 3.2.1 and 3.2.2 have logged after power failures, and what its relational storage logs for a damaged file.
+# What KWDB 3.2.1 and 3.2.2 have logged after power failures or kills, and what its relational storage logs for a damaged file.
 _SIGNS = re.compile(
     r"open TSEngineImpl Error|PutData Error|double free or corruption|check start mode failed|signal:SIGSEGV"
+    r"|Assertion `col_len == value_slice.len' failed"
     r"|Corruption: |pebble.*(corrupt|checksum mismatch|is malformed)"
 )
 _OTHER_CAUSES = (

@@ -19,6 +19,17 @@ _MOST_NAMED = 3
 _MOST_RESTORED_SINGLY = 20
 
 
+class LoadedBackup(t.NamedTuple):
+    """The backup that a run has just restored. A later one may have the damage, and a rebuilt cluster has no earlier one."""
+
+    folder: str
+    saved_names: t.Mapping[str, str]  # each DATABASE.TABLE in the backup, by its present name
+
+    def to_options(self) -> dict[str, str]:
+        cluster, _slash, backup = self.folder.partition("/")
+        return {"restore_cluster": cluster, "restore_backup": backup}
+
+
 class Answer(StrEnum):
     """What a check says about the replicas."""
 
@@ -165,16 +176,18 @@ def list_tables_to_restore(check: ReplicaCheck, observed: Observed) -> list[str]
     return sorted({table for node in check.nodes for table in check.risk_of(node).needed_for})
 
 
-def build_options_of_restore(tables: t.Sequence[str]) -> dict[str, str]:
+def build_options_of_restore(tables: t.Sequence[str], loaded: LoadedBackup | None = None) -> dict[str, str]:
     """Return the options that restore these tables beside the damaged ones; for many tables, their whole databases."""
+    saved = {table: loaded.saved_names[table] if loaded else table for table in tables}
+    source = loaded.to_options() if loaded else {}
     if len(tables) <= _MOST_RESTORED_SINGLY:
-        return {"restore_tables": _format_restore_names(tables)}
-    databases = sorted({table.partition(".")[0] for table in tables})
-    return {"restore_databases": _format_restore_names(databases)}
+        return {"restore_tables": _format_restore_names(saved), **source}
+    databases = {table.partition(".")[0]: name.partition(".")[0] for table, name in sorted(saved.items())}
+    return {"restore_databases": _format_restore_names(databases), **source}
 
 
-def _format_restore_names(names: t.Iterable[str]) -> str:
-    return ",".join(f"{name}={name}_restored" for name in names)
+def _format_restore_names(saved_names: t.Mapping[str, str]) -> str:
+    return ",".join(f"{saved}={name}_restored" for name, saved in saved_names.items())
 
 
 def _explain_why_no_node_is_replaced(check: ReplicaCheck, tables: t.Sequence[str]) -> str:
@@ -183,22 +196,31 @@ def _explain_why_no_node_is_replaced(check: ReplicaCheck, tables: t.Sequence[str
     return ""
 
 
-def describe_way_through_backup(check: ReplicaCheck, tables: t.Sequence[str]) -> tuple[str, Remedy]:
-    """Return a sentence and the remedy for tables that have no sound replica."""
+def describe_way_through_backup(
+    check: ReplicaCheck, tables: t.Sequence[str], loaded: LoadedBackup | None = None
+) -> tuple[str, Remedy]:
+    """Return a sentence and the remedy for tables that have no sound replica. Those of `loaded` come first."""
     since = min(finding.since for finding in check.findings)
     outlasts_tables = any(finding.table == ALL_SERIES for finding in check.findings)
-    acceptance = ". At the end, accept the values, as that page shows" if outlasts_tables else ""
+    acceptance = " At the end, accept the values, as that page shows." if outlasts_tables else ""
+    if loaded and (own_tables := [table for table in tables if table in loaded.saved_names]):
+        what = "the tables of this run again under other names"
+        options = build_options_of_restore(own_tables, loaded)
+    else:
+        what = (
+            f"a complete backup from before {format_utc(since)} under other names (kaiwudb_restore_backup chooses it)"
+        )
+        options = build_options_of_restore(tables)
     sentence = (
         f"{_explain_why_no_node_is_replaced(check, tables)}"
         f"No sound replica is certain to remain of {join_first_few(tables, _MOST_NAMED)}. Unless the devices can "
-        "send their rows again (docs/en/damaged-replicas.md), restore a complete backup from before "
-        f"{format_utc(since)} under other names (kaiwudb_restore_backup chooses it), copy the newer rows that are "
-        f"right, then drop the damaged tables and rename the restored ones{acceptance}:"
+        f"send their rows again (docs/en/damaged-replicas.md), restore {what}, copy the newer rows that are "
+        f"right, then drop the damaged tables and rename the restored ones.{acceptance} Begin with:"
     )
-    return sentence, Remedy("restore", build_options_of_restore(tables), is_decision=True)
+    return sentence, Remedy("restore", options, is_decision=True)
 
 
-def describe_repair(check: ReplicaCheck, observed: Observed) -> tuple[str, Remedy]:
+def describe_repair(check: ReplicaCheck, observed: Observed, loaded: LoadedBackup | None = None) -> tuple[str, Remedy]:
     """Return a sentence and the remedy with which the repair begins."""
     if pod := find_pod_to_repair(check, observed):
         sentence = f"To repair this, stop {pod}, keep its store aside, and copy its data from the other nodes:"
@@ -210,7 +232,7 @@ def describe_repair(check: ReplicaCheck, observed: Observed) -> tuple[str, Remed
             "you have decided that (docs/en/damaged-replicas.md, One node has more rows). Then check again:"
         )
         return sentence, Remedy("status", first="Decide which replicas are right.", is_decision=True)
-    return describe_way_through_backup(check, list_tables_to_restore(check, observed))
+    return describe_way_through_backup(check, list_tables_to_restore(check, observed), loaded)
 
 
 def build_module_result(check: ReplicaCheck, observed: Observed) -> dict[str, t.Any]:

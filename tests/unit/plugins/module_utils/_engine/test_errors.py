@@ -73,6 +73,8 @@ goroutine 99 [running]:
          "open /data: not a directory", 2),
         (FATAL, "[n2,s2] while ingesting 5.ingested: Corruption: bad checksum", 20),
         ("starting\npanic: runtime error: index out of range\n\ngoroutine 1 [running]:\nmain.main()\n", "runtime error: index out of range", 4),
+        ("starting\nkwbase: /src/ts_mem_segment.cpp:286: GetColAddr(): Assertion `col_len == value_slice.len' failed.\n#20 kwbase [0x523564]\n",
+         "ts_mem_segment.cpp:286: GetColAddr(): Assertion `col_len == value_slice.len' failed", 2),
         ("one\ntwo\n\nFailed running\n", "two", 4),
         ("", "no output", 0),
     ],

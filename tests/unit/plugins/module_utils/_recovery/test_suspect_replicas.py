@@ -11,6 +11,7 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.spec.n
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.journal import Journal
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.observed import Observed
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.state.replica_check import (
+    LoadedBackup,
     ReplicaCheck,
     describe_way_through_backup,
 )
@@ -285,6 +286,20 @@ def test_way_through_a_backup_ends_with_an_acceptance_if_a_node_was_killed():
         describe_way_through_backup(ReplicaCheck(findings=(each,)), ["plant.meters"])[0] for each in (killed, short)
     ]
     assert ["accept the values" in sentence for sentence in sentences] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("tables", "names"),
+    [
+        (["copy.t0", "other.t0"], {"restore_tables": "plant.t0=copy.t0_restored"}),
+        ([f"copy.t{number}" for number in range(100)], {"restore_databases": "plant=copy_restored"}),
+    ],
+)
+def test_repair_after_a_restore_takes_the_same_backup_by_its_own_names(tables, names):
+    short = Finding(1, Fault.SHORT, "copy.t0", Span(78), 100.0, "it lacks rows")
+    loaded = LoadedBackup("plant-1a2b/first", {f"copy.t{number}": f"plant.t{number}" for number in range(100)})
+    _sentence, repair = describe_way_through_backup(ReplicaCheck(findings=(short,)), tables, loaded)
+    assert repair.variables == {**names, "restore_cluster": "plant-1a2b", "restore_backup": "first"}
 
 
 def test_finding_of_wrong_values_is_stored_beside_many_short_replicas():

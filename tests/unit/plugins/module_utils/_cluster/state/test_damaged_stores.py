@@ -37,6 +37,7 @@ def crashing(restarts=3):
         ([crashing()], LOG, True),
         ([crashing()], "double free or corruption (!prev)", True),
         ([crashing()], 'pebble: MANIFEST name "garbage" is malformed', True),
+        ([crashing()], "Assertion `col_len == value_slice.len' failed.", True),
         ([crashing(1)], LOG, False),
         ([pod(1, restarts=3)], LOG, False),
         ([crashing()], "ERROR: unknown flag: --cash", False),
