@@ -860,7 +860,7 @@ releases:
       - A crash during or right after a restore, rebuild or rollback could lose loaded
         rows of time series, although the run succeeded. These runs now wait for a
         checkpoint, which takes up to a minute, and load the missing rows after a
-        crash.
+        crash. A rebuild ends with a check of the replicas.
       - A failure beside a failed Kubernetes node, a maintenance or a damaged store
         prints the command for that cause.
       - A full disk and a store that is still in use are recognised in the messages

@@ -27,7 +27,7 @@ MINUTES = {
     "cloud-services": 8, "cloud-walk": 19, "cloud-zones": 9, "conformance": 2, "crowd": 16, "faults-api-server": 6, "faults-control": 23,
     "faults-kill-2": 16, "faults-kill-3": 18, "faults-mistakes": 17, "faults-network": 19, "faults-pods": 21, "faults-scaling": 10, "faults-upgrading": 10,
     "faults-workers": 10, "flux": 10, "histories-api-server": 35, "histories-kind": 15, "local": 14, "lost-pods": 16, "manual": 42, "migrations": 33,
-    "move-in": 18, "newest-kubernetes": 25, "no-harm": 22, "nodes": 21, "oldest-kubernetes": 27, "pairs": 38, "scenarios": 25, "security": 15,
+    "move-in": 18, "newest-kubernetes": 25, "no-harm": 22, "nodes": 21, "oldest-kubernetes": 27, "pairs": 48, "scenarios": 25, "security": 15,
     "snapshots-faults": 21, "sql-client": 6, "workers": 20,
 }  # fmt: skip
 
