@@ -183,7 +183,9 @@ def rebuild(bench: Bench) -> list[Figure]:
     if why := "needs the product: KAIWUDB_IMAGE names it" if STANDIN else explain_unusable_cluster():
         raise Unmeasured(why)
     with ExitStack() as stack:
-        plant = Plant(Place(bench.home / "rebuild", prefix="bench"))
+        home = bench.home / "rebuild"
+        home.mkdir()
+        plant = Plant(Place(home, prefix="bench"))
         stack.callback(plant.place.clean)
         times = {"deploy": time_of(lambda: plant.play("deploy"))}
         plant.create_table()
