@@ -118,6 +118,14 @@ def test_rebuild_checks_the_replicas_without_a_crash_unless_that_is_waived(world
         rebuild.watch.end_rebuild(waive=[])
 
 
+def test_rebuild_warns_if_it_may_not_read_the_cluster(world):
+    rebuild = Restore(world)
+    rebuild.watch.task.client = Mock(get=Mock(side_effect=FORBIDDEN), list=Mock(side_effect=FORBIDDEN))
+    rebuild.watch.end_rebuild(waive=[])
+    [warning] = rebuild.warnings
+    assert "the replicas are not checked, because" in warning
+
+
 def test_restore_gives_up_if_a_node_keeps_crashing(world):
     restore = Restore(world)
     restore.load_again = lambda: world.kill(2)

@@ -53,9 +53,12 @@ class CrashWatch:
                     self._check_replicas(ctx, "the restore has loaded all rows")
 
     def end_rebuild(self, waive: t.Collection[str]) -> None:
+        """Check the replicas, or warn if the cluster may not be read."""
         if ctx := self._open_context():
             with closing(ctx):
                 self._check_replicas(ctx, "run the rebuild again after the repair. It has loaded all rows", waive)
+        else:
+            self.task.warn(f"{self.task.names.name}: the replicas are not checked, because {self.obstacle}.")
 
     def _check_replicas(self, ctx: Context, achieved: str, waive: t.Collection[str] = ()) -> None:
         """Raise TaskError if a replica is damaged or suspect. The comparison has read only one of each range."""

@@ -199,12 +199,17 @@ def _explain_why_no_node_is_replaced(check: ReplicaCheck, tables: t.Sequence[str
 def describe_way_through_backup(
     check: ReplicaCheck, tables: t.Sequence[str], loaded: LoadedBackup | None = None
 ) -> tuple[str, Remedy]:
-    """Return a sentence and the remedy for tables that have no sound replica. Those of `loaded` come first."""
+    """Return a sentence and the remedy for tables that have no sound replica.
+
+    If `loaded` has some of them, the remedy restores only these.
+    """
     since = min(finding.since for finding in check.findings)
     outlasts_tables = any(finding.table == ALL_SERIES for finding in check.findings)
     acceptance = " At the end, accept the values, as that page shows." if outlasts_tables else ""
     if loaded and (own_tables := [table for table in tables if table in loaded.saved_names]):
         what = "the tables of this run again under other names"
+        if len(own_tables) < len(tables):
+            what += f", and the other tables from a complete backup from before {format_utc(since)}"
         options = build_options_of_restore(own_tables, loaded)
     else:
         what = (

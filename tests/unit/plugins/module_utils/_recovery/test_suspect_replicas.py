@@ -298,7 +298,8 @@ def test_way_through_a_backup_ends_with_an_acceptance_if_a_node_was_killed():
 def test_repair_after_a_restore_takes_the_same_backup_by_its_own_names(tables, names):
     short = Finding(1, Fault.SHORT, "copy.t0", Span(78), 100.0, "it lacks rows")
     loaded = LoadedBackup("plant-1a2b/first", {f"copy.t{number}": f"plant.t{number}" for number in range(100)})
-    _sentence, repair = describe_way_through_backup(ReplicaCheck(findings=(short,)), tables, loaded)
+    sentence, repair = describe_way_through_backup(ReplicaCheck(findings=(short,)), tables, loaded)
+    assert ("the other tables from a complete backup" in sentence) == ("other.t0" in tables)
     assert repair.variables == {**names, "restore_cluster": "plant-1a2b", "restore_backup": "first"}
 
 
