@@ -81,6 +81,9 @@ def _run_ansible(argv: list[str], environment: dict[str, str], cwd: Path, log: P
         opened = os.open(name, mode)
         for number in numbers:
             os.dup2(opened, number)
+    # The fork server imports the main program. If that imports the collection, Ansible's own loader would not find it.
+    for name in [name for name in sys.modules if name.partition(".")[0] == "ansible_collections"]:
+        del sys.modules[name]
     sys.argv = argv
     importlib.import_module("ansible.cli.adhoc").main(argv)
 
