@@ -81,7 +81,7 @@ class Rebuild:
         if self.tables:
             text += f"; NOT RESTORED: {next(iter(self.tables.values()))}"
         if not self.is_loading(now):
-            return f"{text}; NO RUN LOADS THE REST. Run playbook rebuild again"
+            return f"{text}; NO RUN COMPLETES THE REBUILD. Run playbook rebuild again"
         if self.seconds_left:
             text += f"; about {format_rounded_duration(self.seconds_left)} left"
         return text

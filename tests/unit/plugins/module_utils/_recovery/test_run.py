@@ -95,7 +95,7 @@ def test_options_wait_for_what_they_need(phase, expected):
 
 
 @pytest.mark.parametrize(
-    ("age", "end", "concern"), [(0, "about 2 h left", "history_loads"), (600, "NO RUN LOADS", "rebuild_unfinished")]
+    ("age", "end", "concern"), [(0, "about 2 h left", "history_loads"), (600, "NO RUN COMPLETES", "rebuild_unfinished")]
 )
 def test_status_and_page_say_how_far_back_the_data_reaches(world, age, end, concern):
     world.apply(replace(LOADING, recorded=time.time() - age).to_configmap(NAMES))
