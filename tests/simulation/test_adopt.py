@@ -323,7 +323,7 @@ def test_adoption_is_refused_when_the_cluster_is_missing_or_ambiguous(world):
 # ---- adoption
 
 
-MAX_WRITES = 50
+MAX_WRITES = 51
 
 
 def assert_adopted(world, before):

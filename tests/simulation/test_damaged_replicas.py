@@ -173,6 +173,72 @@ def test_start_of_a_single_node_fails_if_it_was_killed_after_devices_were_delete
     assert "restore_tables=plant.meters=plant.meters_restored" in error.msg
 
 
+LAST_CHECKS = {
+    "scale_out": {"options": {"replicas": 5}},
+    "scale_in": {"options": SCALE_IN},
+    "restart": {"options": {"restart_id": "now"}},
+    "upgrade": OFFLINE_UPGRADE,
+    "decommission": {"task_class": DecommissionTask, "node": "kw-3", "state": "decommissioned"},
+}
+
+
+def kill_before_last_check(world, task):
+    """Kill the run as soon as its operation has ended in the journal. Then let a replica be empty."""
+    with killed(world, after=lambda: world.journal.history and not world.journal.operation):
+        run_once(world, **task)
+    world.empty.add((1, min(world.ranges[1])))
+
+
+@pytest.mark.parametrize("task", LAST_CHECKS.values(), ids=LAST_CHECKS)
+def test_repeated_run_makes_the_last_check_of_a_killed_one(clock, task):
+    world = SeriesWorld(clock, replicas=4, release="3.2.1")
+    kill_before_last_check(world, task)
+    assert run_once(world, check=True, **task)["steps"] == ["recheck"]
+    error = failure(run_once, world, **task)
+    assert re.search("all steps are done, but kw-. .* is damaged", error.msg)
+    follow_repair(world, error.msg)
+    assert world.is_sound()
+
+
+@pytest.mark.parametrize("options", [{}, {"deletion_protection": False}])
+def test_any_later_run_makes_the_missed_check_once(clock, options):
+    world = SeriesWorld(clock, replicas=4)
+    kill_before_last_check(world, LAST_CHECKS["scale_out"])
+    assert failure(run_once, world, options=options).reason == GATE
+    counted = world.counted
+    assert any("were found damaged" in warning for warning in run_once(world)["warnings"])
+    assert world.counted == counted
+
+
+def test_repeated_repair_makes_the_last_check_of_a_killed_one(clock):
+    world = with_empty_replica(clock, replicas=4)
+    with killed(world, after=lambda: world.journal.history and not world.journal.operation):
+        repair(world, "kw-1")
+    world.empty.add((1, min(world.ranges[1])))
+    assert "all steps are done, but" in failure(repair, world, "kw-1").msg
+
+
+def test_missed_check_does_not_hold_up_a_stop(clock):
+    world = SeriesWorld(clock, replicas=4)
+    kill_before_last_check(world, LAST_CHECKS["scale_out"])
+    run_once(world, **STOP)
+    assert not run_once(world, **STOP)["changed"]
+    assert failure(run_once, world, **START).reason == GATE
+
+
+@pytest.mark.parametrize("before", [False, True])
+@pytest.mark.parametrize("name", ["scale_out", "restart"])
+@pytest.mark.exhaustive
+def test_replicas_are_counted_after_the_last_step_wherever_the_run_is_killed(clock, kill_at_each_write, name, before):
+    def run(world):
+        return run_once(world, **LAST_CHECKS[name])
+
+    for at, world in kill_at_each_write(lambda: SeriesWorld(clock, replicas=4), run, before=before):
+        was_complete = world.counted and world.journal.history and not world.journal.unchecked
+        assert any(line.startswith(PROOF) for line in run(world)["progress"]) or was_complete, at
+        assert not run(world)["changed"]
+
+
 @pytest.mark.parametrize("seconds_to_checkpoint", [60, 600])
 def test_stop_warns_if_no_checkpoint_comes_in_time(clock, seconds_to_checkpoint):
     world = SeriesWorld(clock)

@@ -56,7 +56,8 @@ def test_journals_of_an_earlier_release_are_written_as_they_were_read(release):
     assert texts
     for text in texts:
         journal = Journal.from_configmap({"data": {"journal": text}})
-        expected = {name: {} for name in vars(journal)} | convert_earlier_journal(json.loads(text)) | {"format": FORMAT}
+        empty = {name: {} for name in vars(journal)} | {"unchecked": []}
+        expected = empty | convert_earlier_journal(json.loads(text)) | {"format": FORMAT}
         for operation in (expected["operation"], *expected["history"]):
             operation.pop("at_step", None)  # only the first release wrote these two
             operation.pop("node", None)

@@ -132,15 +132,10 @@ class SeriesWorld(LivingWorld):
         return f"V{self.release}"
 
     def apply(self, obj, *, dry_run=False):
-        """Apply an object. A ConfigMap keeps the entries that another manager has patched in."""
-        if obj["kind"] == "ConfigMap" and "data" in obj:
+        """Apply an object. The journal's ConfigMap keeps the entries that were patched in."""
+        if obj["kind"] == "ConfigMap" and "journal" in obj.get("data", ()):
             stored = self.objects.get(("ConfigMap", obj["metadata"]["name"]), {}).get("data", {})
-            patched = {
-                key: stored[key]
-                for key in stored
-                if key.startswith(("findings", "doubtful", "crashes", "wrong-values"))
-            }
-            obj = {**obj, "data": {**patched, **obj["data"]}}
+            obj = {**obj, "data": {**stored, **obj["data"]}}
         return super().apply(obj, dry_run=dry_run)
 
     def exec(self, namespace, pod, container, argv, *, timeout):

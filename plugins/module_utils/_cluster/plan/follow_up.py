@@ -1,6 +1,6 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 # SPDX-License-Identifier: Apache-2.0
-"""Plans the steps that resume what a run suspends while nodes change: streams and settings. Pure."""
+"""Plans the steps that follow a change: they resume streams and settings, or make up for missed checks. Pure."""
 
 from __future__ import annotations
 
@@ -61,6 +61,17 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
     # Streams and settings that the inventory declares come later, and so have the last word.
     end = next((index for index, step in enumerate(plan.steps) if step.kind is Kind.SQL), len(plan.steps))
     return replace(_insert_steps(plan, observed, end, steps), warnings=(*plan.warnings, *_warn_of_gaps(streams or ())))
+
+
+def add_step_for_missed_checks(plan: Plan, observed: Observed) -> Plan:
+    """Return a plan that leads to the last checks, if an earlier run has ended before them.
+
+    Any writing step does that. A stopped or paused cluster is checked later.
+    """
+    if not observed.journal.unchecked or plan.has_writing_steps or observed.stopped_since or observed.paused_by:
+        return plan
+    step = Step(Kind.RECHECK, title="an earlier run has ended before its last checks of replicas and volumes")
+    return _insert_steps(plan, observed, len(plan.steps), [step])
 
 
 def _insert_steps(plan: Plan, observed: Observed, position: int, added: t.Sequence[Step]) -> Plan:

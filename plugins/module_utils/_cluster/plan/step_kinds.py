@@ -78,6 +78,7 @@ class Kind(StrEnum):
     SETTLE = "settle"
     ANSWER = "answer"
     CLOSE = "close"
+    RECHECK = "recheck"
     PAUSE = "pause"
     RESUME = "resume"
     STOP = "stop"
@@ -210,6 +211,7 @@ STEP_KINDS: t.Mapping[Kind, StepKind] = {
     Kind.SETTLE: StepKind(traits={Trait.WAITS, Trait.ONLY_WAITS}, permissions=(_EXEC,)),
     Kind.ANSWER: StepKind(traits={Trait.ONLY_WAITS}),
     Kind.CLOSE: StepKind(traits={Trait.ONLY_RECORDS}),
+    Kind.RECHECK: StepKind(traits={Trait.HARMLESS}, permissions=(_EXEC,)),
     Kind.PAUSE: StepKind(permissions=(_PATCH_SET,)),
     Kind.RESUME: StepKind(traits={Trait.HARMLESS}, permissions=(_PATCH_SET,)),
     Kind.STOP: StepKind(traits={Trait.DISRUPTIVE, Trait.STOPS_STREAMS}, permissions=(_EXEC, _PATCH_SET, _DELETE_POD)),

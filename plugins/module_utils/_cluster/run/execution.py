@@ -27,11 +27,10 @@ from ..state.records import Rollback
 from ..state.releases import find_release_of_image
 from ..state.revisions import is_processed_by_controller
 from ..state.run_progress import RunProgress
-from ..steps import actions, checkpoints, durability, moves, rebalancing
-from ..steps.health import raise_if_pods_are_down
+from ..steps import actions, checkpoints, rebalancing
 from ..steps.rollout import rollback
 from ..steps.volumes import last_release
-from . import journal_entries
+from . import journal_entries, last_checks
 from .result import build_run_result, classify_replication_state
 from .task import Effect, Result, Task, plan_again
 from .transient_errors import convert_client_errors
@@ -205,7 +204,7 @@ def build_unfinished_result(ctx: Context, plan: Plan, step: Step) -> Result:
 def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollback_cause: Rollback) -> Result:
     """End the operation in the journal, and return the result with the cluster's state.
 
-    Raise TaskError after a rollback, or if a restarted pod is down.
+    Raise TaskError after a rollback, or if one of the last checks fails.
     """
     # A plan that was made again lacks the steps that are done.
     current = ctx.observed.journal.operation
@@ -222,21 +221,5 @@ def _end_operation_and_build_result(task: Task, ctx: Context, plan: Plan, rollba
             if operation and task.effect is Effect.CHANGES_CLUSTER:  # a killed run may not have got that far
                 last_release.record_running_releases(ctx)
         range_state = classify_replication_state(ctx.read_health() if ctx.observed.nodes else None, ctx.observed)
-    if rollback_cause:
-        failure = rollback_cause["msg"]
-        down_pods = ", ".join(ctx.observed.unready_pods)
-        state_of_pods = f"{down_pods} is still down; all other pods run" if down_pods else "All pods run"
-        raise TaskError(
-            f"{failure} The change was rolled back to {ctx.spec.image}. {state_of_pods}.",
-            rollback_cause["reason"],
-            step=rollback_cause["step"],
-            node=rollback_cause.get("node"),
-            rolled_back=True,
-        )
-    if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
-        raise_if_pods_are_down(ctx)
-    if not task.is_removal:
-        durability.check_volumes_after_run(ctx, [parse_step_id(done).kind for done in ctx.handover.steps])
-    if task.effect is Effect.CHANGES_CLUSTER:
-        moves.end_moves(ctx, ctx.handover.steps)
+        last_checks.judge_run(task, ctx, plan, rollback_cause)
     return build_run_result(ctx, plan, range_state=range_state)

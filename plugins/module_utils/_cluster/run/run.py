@@ -7,7 +7,7 @@
 3. Take the cluster's lock.
 4. Read and plan again, because another run may have ended meanwhile. Return here after a temporary error.
 5. For each step: write it into the journal, check its gates, do it, and wait until it has taken effect.
-6. Write into the journal how the operation ended.
+6. Write into the journal how the operation ended, and make the last checks.
 
 The last two are in `execution.py`, which a run without steps does not import.
 """

@@ -6,11 +6,13 @@ from __future__ import annotations
 
 import enum
 import typing as t
+from dataclasses import replace
 
 from ..._common.call import ModuleCall
 from ..._common.errors import TaskError
 from ..._kube.client import Client
 from ..context.context import Context
+from ..plan.follow_up import add_step_for_missed_checks
 from ..plan.plan import Plan, add_warning_of_pause, refuse_steps_during_pause
 from ..plan.step import Step
 from ..spec.names import Names
@@ -99,7 +101,10 @@ def plan_again(task: Task, ctx: Context) -> Plan:
 
 def _draft_plan(task: Task, ctx: Context) -> Draft:
     refuse_other_database(ctx.spec, ctx.observed)
-    return task.plan(ctx)
+    draft = task.plan(ctx)
+    if task.effect is not Effect.CHANGES_CLUSTER:
+        return draft
+    return replace(draft, plan=add_step_for_missed_checks(draft.plan, ctx.observed))
 
 
 def _check_pause(ctx: Context, plan: Plan) -> Plan:

@@ -162,6 +162,8 @@ class Journal:
     initialized: records.Completed = field(default_factory=records.Completed)  # who completed `init`, and when
     operation: Operation = field(default_factory=Operation)  # the current operation
     history: tuple[Operation, ...] = ()  # the last finished operations, oldest first
+    # The steps of finished operations, until a run has checked the replicas and volumes after them.
+    unchecked: tuple[str, ...] = ()
     # The options in force, without secrets, in case the StatefulSet's annotation is lost.
     options: Options = field(default_factory=dict)
     # For each option that was changed after the cluster's creation: since when, and by whom.
@@ -208,7 +210,12 @@ class Journal:
         for name, value_type in value_types.items():
             valid[name] = {key: value for key, value in valid.get(name, {}).items() if isinstance(value, value_type)}
         history = filter(None, map(Operation.from_dict, _list_or_empty(stored.get("history"))))
-        return cls(**valid, operation=Operation.from_dict(stored.get("operation")), history=tuple(history))
+        return cls(
+            **valid,
+            operation=Operation.from_dict(stored.get("operation")),
+            history=tuple(history),
+            unchecked=tuple(map(str, _list_or_empty(stored.get("unchecked")))),
+        )
 
     @property
     def last_operation(self) -> Operation:
@@ -300,14 +307,18 @@ class Journal:
         """Move the current operation to the history. If it interrupted another one, that becomes the current one again.
 
         The end of an upgrade also clears the list of Kubernetes nodes that pulled its image, unless it was interrupted.
+        The steps await the last checks, unless they were rolled back, which fails their run.
         """
         if not self.operation:
             return self
         history = (*map(Operation.without_gate_results, self.history), self.operation.to_history_entry(now, outcome))
         ends_upgrade = self.operation.name == OperationName.UPGRADE and outcome != Outcome.INTERRUPTED
+        own_steps = (*(item["step"] for item in self.operation.steps), self.operation.step)
+        steps = self.unchecked if outcome == Outcome.ROLLED_BACK else (*self.unchecked, *own_steps)
         return replace(
             self,
             operation=self.operation.within or Operation(),
             history=history[-MAX_HISTORY:],
+            unchecked=tuple(dict.fromkeys(filter(None, steps))),
             pulled={} if ends_upgrade else self.pulled,
         )

@@ -68,4 +68,5 @@ def build_journal_without_stale_pods(ctx: Context) -> Journal:
 
 PARTS = {
     Kind.CLOSE: [Part(close_operation_left_open_in_journal)],
+    Kind.RECHECK: [],  # every run with a step ends with these checks
 }

@@ -9,13 +9,14 @@ import typing as t
 
 from ..context import replica_check
 from ..context.context import Context
-from ..context.gate_checks import end_with_replica_check, wait_for_gates
+from ..context.gate_checks import wait_for_gates
 from ..gates import replicas, scale
 from ..gates.gate import Gate, mark_waived_gates, select_failed_gates
 from ..plan.step import OldStoreStep, ReplaceStep, Step
-from ..plan.step_kinds import Kind, Trait, parse_step_id
+from ..plan.step_kinds import Kind, StepId, Trait
 from ..state import lost_node
 from ..state.lost_node import Loss
+from ..state.replica_check import ReplicaCheck
 from . import checkpoints, rebalancing
 from .part import Part
 
@@ -93,18 +94,13 @@ def find_failed_gates_during_move(ctx: Context, step: Step, leaving_id: int) -> 
     return select_failed_gates(mark_waived_gates(gates, ctx.spec.waive))
 
 
-def end_moves(ctx: Context, step_ids: t.Sequence[str]) -> None:
-    """Check the replicas after a run that has moved them or restarted their nodes, and say what was compared.
-
-    Raise TaskError if one is damaged or suspect.
-    """
-    steps = list(map(parse_step_id, step_ids))
+def check_replicas_after(ctx: Context, steps: t.Sequence[StepId]) -> ReplicaCheck:
+    """Check the replicas if these steps have moved them or restarted their nodes."""
     traits = {trait for step in steps for trait in Trait if step.has(trait)}
     has_started_nodes = traits & _RESTARTING or any(step.kind in _AWAITING_OLD_STORES for step in steps)
     if Trait.MOVES_DATA not in traits and not has_started_nodes:
-        return
-    check = replica_check.check_replicas_once(ctx, None if Trait.MOVES_DATA in traits else replica_check.STATUS_SECONDS)
-    end_with_replica_check(ctx, check, "all steps are done", ctx.spec.waive)
+        return ReplicaCheck()
+    return replica_check.check_replicas_once(ctx, None if Trait.MOVES_DATA in traits else replica_check.STATUS_SECONDS)
 
 
 BEFORE = Part(prepare_move, changes_cluster=False)  # the run restores the interval of checkpoints when it ends

@@ -172,7 +172,7 @@ def test_every_kind_of_step_is_classified_as_drift_or_not():
         "settle", "answer", "close", "pause", "resume", "drop", "record", "remember", "prepull", "recover", "setting", "preserve", "finalize", "release",
         "spread", "decommission_lost", "release_volume", "clean_directory", "join", "drained",
         "extend", "cordon", "evict", "kept", "uncordon", "return", "restore", "whole", "remove", "label", "adopt", "stop", "start",
-        "probe", "snapshot", "save", "reload", "discard",
+        "probe", "snapshot", "save", "reload", "discard", "recheck",
     }  # fmt: skip
     assert {name for name, kind in STEP_KINDS.items() if not kind.corrected_drift} == by_thing | none
     inside = {"database", "grant", "role", "setting", "user", "zone"}

@@ -82,7 +82,7 @@ def test_properties_of_a_step_kind_are_consistent(kind):
 KINDS_BY_PROPERTY = {
     "all_at_once": "sql login volume free",
     "harmless": "create repair delete resume certificates issuance account sql login schedule record template expand remember "
-    "spread durability prepull setting preserve extend cordon restore label adopt streams relax probe save open discard",
+    "spread durability prepull setting preserve extend cordon restore label adopt streams relax probe save open discard recheck",
     "refreshes_state": "start issuance security reclaim rescue recover template expand rebind renew initialize remember scale_out "
     "scale_in recommission upgrade reconfigure revert full_stop decommission_lost release_volume join drained evict return adopt trial rollback give_up",
     "waits": "settle start security reclaim rebind renew initialize remember scale_out scale_in upgrade reconfigure full_stop trial rollback give_up",

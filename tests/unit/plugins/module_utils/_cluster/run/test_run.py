@@ -152,15 +152,15 @@ def test_run_waits_for_a_busy_database_until_wait_timeout(clock, monkeypatch, mi
 
 # By story: its steps, and the numbers of its reads, writes, commands in pods, and dry runs.
 STEPS_AND_REQUESTS = {
-    "create": ("create ×6, volume ×3, initialize", (137, 41, 15, 15)),
-    "scale_out": ("volume, scale_out", (75, 19, 23, 4)),
-    "scale_in": ("scale_in", (87, 10, 40, 0)),
-    "upgrade": ("prepull, upgrade ×3", (168, 24, 76, 23)),
-    "options": ("reconfigure ×3", (206, 13, 66, 38)),
-    "larger_volumes": ("template", (50, 10, 8, 0)),
-    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (131, 28, 58, 0)),
-    "drain": ("extend, cordon, evict", (58, 11, 28, 0)),
-    "decommission": ("decommission", (53, 6, 31, 0)),
+    "create": ("create ×6, volume ×3, initialize", (137, 42, 15, 15)),
+    "scale_out": ("volume, scale_out", (75, 20, 23, 4)),
+    "scale_in": ("scale_in", (87, 11, 40, 0)),
+    "upgrade": ("prepull, upgrade ×3", (168, 25, 76, 23)),
+    "options": ("reconfigure ×3", (206, 14, 66, 38)),
+    "larger_volumes": ("template", (50, 11, 8, 0)),
+    "lost_node": ("decommission_lost, release_volume, volume, join, drained", (131, 29, 58, 0)),
+    "drain": ("extend, cordon, evict", (58, 12, 28, 0)),
+    "decommission": ("decommission", (53, 7, 31, 0)),
     "pause": ("pause", (36, 4, 7, 0)),
     "settled": ("", (10, 0, 3, 0)),  # without a SQL session, each query is an exec
     "remove": ("remove ×5", (65, 21, 6, 0)),
