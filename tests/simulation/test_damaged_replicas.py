@@ -218,6 +218,12 @@ def test_repeated_repair_makes_the_last_check_of_a_killed_one(clock):
     assert "all steps are done, but" in failure(repair, world, "kw-1").msg
 
 
+def test_repair_fails_if_the_same_range_arrives_empty_again_without_a_line_in_the_log(clock):
+    world = with_empty_replica(clock)
+    world.after_move = lambda range_id, _old, new: world.empty.update({(1, new)} if range_id == 1 else ())
+    assert "kw-1 (node 4) is damaged" in failure(repair, world, "kw-1").msg
+
+
 def test_missed_check_does_not_hold_up_a_stop(clock):
     world = SeriesWorld(clock, replicas=4)
     kill_before_last_check(world, LAST_CHECKS["scale_out"])

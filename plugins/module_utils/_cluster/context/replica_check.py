@@ -199,7 +199,7 @@ def _count(
     # A range and the log name the end of a table's last span differently.
     found = {(finding.span.table_id, finding.span.first) for finding in findings}
     received = {(event.span.table_id, event.span.first) for log in logs.values() for event in log.received}
-    short = {finding.span for finding in findings if finding.fault is Fault.SHORT}
+    short = {(finding.span, finding.node) for finding in findings if finding.fault is Fault.SHORT}
     mixed_up = [finding for finding in findings if finding.may_have_wrong_values]
     # Others come in random order, so that no range is left out by every check.
     shuffled = random.sample(layout.ranges, len(layout.ranges))
@@ -211,6 +211,10 @@ def _count(
     def may_have_extra_rows(node: int, item: SeriesRange) -> bool:
         return replica_damage.is_affected(mixed_up, node, item.span)
 
+    def is_known_short(item: SeriesRange) -> bool:
+        """Return whether a live node of the range has that finding. One of a replaced node explains no difference."""
+        return any((item.span, node) in short for node in item.nodes & layout.live_nodes)
+
     try:
         return compare_replicas(
             ctx.engine.run_query,
@@ -218,7 +222,7 @@ def _count(
             layout.live_nodes,
             seconds,
             may_have_extra_rows=may_have_extra_rows,
-            is_known_short=lambda item: item.span in short,
+            is_known_short=is_known_short,
         )
     except EngineError as error:
         log_ignored_error()
