@@ -10,6 +10,9 @@ from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwud
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
     DecommissionTask,
 )
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_maintenance import (
+    MaintenanceTask,
+)
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._page.health import describe_cluster_problems
 
 from tests.support.cluster import stories
@@ -201,13 +204,41 @@ def test_repeated_run_makes_the_last_check_of_a_killed_one(clock, task):
 
 
 @pytest.mark.parametrize("options", [{}, {"deletion_protection": False}])
-def test_any_later_run_makes_the_missed_check_once(clock, options):
+def test_any_later_run_makes_the_missed_check_until_it_passes(clock, options):
     world = SeriesWorld(clock, replicas=4)
     kill_before_last_check(world, LAST_CHECKS["scale_out"])
     assert failure(run_once, world, options=options).reason == GATE
+    follow_repair(world, failure(run_once, world).msg)
     counted = world.counted
-    assert any("were found damaged" in warning for warning in run_once(world)["warnings"])
+    assert not run_once(world)["changed"]
     assert world.counted == counted
+
+
+def test_waived_check_is_not_repeated(clock):
+    world = SeriesWorld(clock, replicas=4)
+    kill_before_last_check(world, LAST_CHECKS["scale_out"])
+    run_once(world, options={"waive": [GATE]})
+    result = run_once(world)
+    assert not result["changed"]
+    assert any("were found damaged" in warning for warning in result["warnings"])
+
+
+def test_missed_check_waits_for_the_end_of_a_pause(clock):
+    world = SeriesWorld(clock, replicas=4)
+    kill_before_last_check(world, LAST_CHECKS["restart"])
+    run_once(world, options={"paused": True})
+    assert not run_once(world)["changed"]
+    assert failure(run_once, world, options={"paused": False}).reason == GATE
+    assert "recheck" in run_once(world, check=True)["steps"]
+
+
+def test_missed_check_does_not_hold_up_the_maintenance_of_a_machine(clock):
+    world = SeriesWorld(clock, replicas=4)
+    kill_before_last_check(world, LAST_CHECKS["restart"])
+    machine = world["Pod/kw-3"]["spec"]["nodeName"]
+    for state in ("drained", "ready"):
+        assert run_once(world, MaintenanceTask, kubernetes_node=machine, state=state, window=600)["changed"]
+    assert failure(run_once, world).reason == GATE
 
 
 def test_repeated_repair_makes_the_last_check_of_a_killed_one(clock):

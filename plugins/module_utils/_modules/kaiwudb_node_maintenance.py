@@ -16,6 +16,7 @@ from .._cluster.run.preflight import Draft
 from .._cluster.run.task import Task
 from .._cluster.spec.allowed_values import parse_kubernetes_name, parse_requested_options
 from .._cluster.spec.options import Options, argument_spec
+from .._cluster.state.observed import Observed
 from .._cluster.state.pods import is_pod_ready
 from .._cluster.steps.maintenance import restore_dead_node_timeout
 from .._common import values
@@ -60,6 +61,10 @@ class MaintenanceTask(Task):
             else plans.plan_end_of_maintenance(ctx.spec, ctx.observed, self.node, node)
         )
         return Draft(planning.plan_follow_up(ctx, plan))
+
+    def list_unchecked_steps(self, observed: Observed) -> tuple[str, ...]:
+        """Return no steps, so that a finding of another run does not end the play between drain and return."""
+        return ()
 
     def on_failure(self, ctx: Context, step: Step, error: TaskError) -> None:
         """Restore the timeout for dead nodes if that is safe. Tell in the error which changes of the drain remain."""

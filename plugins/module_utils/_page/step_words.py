@@ -12,7 +12,7 @@ STEP_WORDS: dict[str, tuple[str, str]] = {
     Kind.DELETE: ("delete {on}", "删除 {on}"),
     Kind.SETTLE: ("wait until every pod is ready and every node live", "等待所有 Pod 就绪、所有节点在线"),
     Kind.ANSWER: ("wait until the HTTP port answers", "等待 HTTP 端口有响应"),
-    Kind.RECHECK: ("make the last checks of an interrupted run", "补做被中断的运行的最后检查"),
+    Kind.RECHECK: ("repeat the last checks of an earlier run", "重做之前的运行的最后检查"),
     Kind.CLOSE: ("note that an earlier run is complete", "记下之前的运行已经完成"),
     Kind.PAUSE: ("freeze changes", "冻结变更"),
     Kind.RESUME: ("allow changes again", "解除变更冻结"),

@@ -64,13 +64,10 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
 
 
 def add_step_for_missed_checks(plan: Plan, observed: Observed) -> Plan:
-    """Return a plan that leads to the last checks, if an earlier run has ended before them.
-
-    Any writing step does that. A stopped or paused cluster is checked later.
-    """
-    if not observed.journal.unchecked or plan.has_writing_steps or observed.stopped_since or observed.paused_by:
+    """Return a plan that leads to the last checks, which an earlier run has not passed. Any writing step does that."""
+    if plan.has_writing_steps:
         return plan
-    step = Step(Kind.RECHECK, title="an earlier run has ended before its last checks of replicas and volumes")
+    step = Step(Kind.RECHECK, title="an earlier run has missed or failed its last check of replicas and volumes")
     return _insert_steps(plan, observed, len(plan.steps), [step])
 
 

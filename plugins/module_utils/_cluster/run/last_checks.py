@@ -2,25 +2,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """The checks of pods, volumes and replicas after the last step of a run.
 
-The journal keeps the steps of finished operations until these checks have answered. So if a run is killed before
-that, the next one makes them.
+The journal keeps the steps of finished operations until the replicas have passed. So if a run is killed before that,
+or finds damage, the next one checks them again.
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from ..._common.errors import TaskError
+from ..._common.errors import Reason, TaskError
 from ..context.context import Context
 from ..context.gate_checks import end_with_replica_check
 from ..plan.plan import Plan
 from ..plan.step_kinds import Trait, parse_step_id
 from ..state.records import Rollback
-from ..state.replica_check import ReplicaCheck
 from ..steps import durability, moves
 from ..steps.health import raise_if_pods_are_down
 from .task import Effect, Task
-from .transient_errors import is_temporary_error
 
 
 def judge_run(task: Task, ctx: Context, plan: Plan, rollback_cause: Rollback) -> None:
@@ -29,17 +27,19 @@ def judge_run(task: Task, ctx: Context, plan: Plan, rollback_cause: Rollback) ->
         raise _build_rollback_error(ctx, rollback_cause)
     if any(step.has(Trait.RESTARTS_PODS) for step in plan.steps):
         raise_if_pods_are_down(ctx)
-    # Only a run with the lock may write the journal, and a stopped cluster is checked when it starts.
-    may_check = task.effect is Effect.CHANGES_CLUSTER and ctx.handover.locked and not ctx.observed.stopped_since
-    unchecked = ctx.observed.journal.unchecked if may_check else ()
+    # Only a run with the lock may write the journal.
+    missed = task.list_unchecked_steps(ctx.observed) if ctx.handover.locked else ()
+    step_ids = (*missed, *ctx.handover.steps)
+    steps = list(map(parse_step_id, step_ids))
+    if task.effect is Effect.CHANGES_CLUSTER:
+        end_with_replica_check(ctx, moves.check_replicas_after(ctx, steps), "all steps are done", ctx.spec.waive)
     try:
-        _check_replicas_and_volumes(task, ctx, (*unchecked, *ctx.handover.steps))
+        durability.check_volumes_after_run(ctx, [step.kind for step in steps])
     except TaskError as error:
-        if unchecked and not is_temporary_error(error):
-            _record_answer(ctx)
+        if error.reason == Reason.DURABILITY:  # later runs warn of it
+            _record_checked_steps(task, ctx, step_ids)
         raise
-    if unchecked:
-        _record_answer(ctx)
+    _record_checked_steps(task, ctx, step_ids)
 
 
 def _build_rollback_error(ctx: Context, cause: Rollback) -> TaskError:
@@ -55,13 +55,8 @@ def _build_rollback_error(ctx: Context, cause: Rollback) -> TaskError:
     )
 
 
-def _check_replicas_and_volumes(task: Task, ctx: Context, step_ids: tuple[str, ...]) -> None:
-    """Check the replicas first, so that their findings are stored even if a volume fails the run."""
-    steps = list(map(parse_step_id, step_ids))
-    check = moves.check_replicas_after(ctx, steps) if task.effect is Effect.CHANGES_CLUSTER else ReplicaCheck()
-    durability.check_volumes_after_run(ctx, [step.kind for step in steps])
-    end_with_replica_check(ctx, check, "all steps are done", ctx.spec.waive)
-
-
-def _record_answer(ctx: Context) -> None:
-    ctx.write_journal(replace(ctx.observed.journal, unchecked=()))
+def _record_checked_steps(task: Task, ctx: Context, step_ids: tuple[str, ...]) -> None:
+    journal = ctx.observed.journal
+    unchecked = tuple(step for step in journal.unchecked if step not in step_ids)
+    if task.effect is Effect.CHANGES_CLUSTER and ctx.handover.locked and unchecked != journal.unchecked:
+        ctx.write_journal(replace(journal, unchecked=unchecked))

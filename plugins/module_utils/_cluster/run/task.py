@@ -79,6 +79,12 @@ class Task:
         """Return the plan for the cluster as it was last read, and its checks. Raise TaskError if there can be none."""
         raise NotImplementedError
 
+    def list_unchecked_steps(self, observed: Observed) -> tuple[str, ...]:
+        """Return the journal's steps whose last checks this run makes. A stopped or paused cluster is checked later."""
+        if self.effect is not Effect.CHANGES_CLUSTER or observed.stopped_since or observed.paused_by:
+            return ()
+        return observed.journal.unchecked
+
     def describe_plan(self, ctx: Context, plan: Plan) -> Result:
         """Return the values that this task returns only in check mode."""
         return {}
@@ -102,7 +108,7 @@ def plan_again(task: Task, ctx: Context) -> Plan:
 def _draft_plan(task: Task, ctx: Context) -> Draft:
     refuse_other_database(ctx.spec, ctx.observed)
     draft = task.plan(ctx)
-    if task.effect is not Effect.CHANGES_CLUSTER:
+    if not task.list_unchecked_steps(ctx.observed):
         return draft
     return replace(draft, plan=add_step_for_missed_checks(draft.plan, ctx.observed))
 
