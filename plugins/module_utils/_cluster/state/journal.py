@@ -307,14 +307,15 @@ class Journal:
         """Move the current operation to the history. If it interrupted another one, that becomes the current one again.
 
         The end of an upgrade also clears the list of Kubernetes nodes that pulled its image, unless it was interrupted.
-        The steps await the last checks, unless they were rolled back, which fails their run.
+        The steps await the last checks, except after a rollback, which fails its run, and after a maintenance.
         """
         if not self.operation:
             return self
         history = (*map(Operation.without_gate_results, self.history), self.operation.to_history_entry(now, outcome))
         ends_upgrade = self.operation.name == OperationName.UPGRADE and outcome != Outcome.INTERRUPTED
         own_steps = (*(item["step"] for item in self.operation.steps), self.operation.step)
-        steps = self.unchecked if outcome == Outcome.ROLLED_BACK else (*self.unchecked, *own_steps)
+        needs_checks = outcome != Outcome.ROLLED_BACK and self.operation.name != OperationName.MAINTAIN_NODE
+        steps = (*self.unchecked, *own_steps) if needs_checks else self.unchecked
         return replace(
             self,
             operation=self.operation.within or Operation(),

@@ -159,7 +159,7 @@ STEPS_AND_REQUESTS = {
     "options": ("reconfigure ×3", (206, 14, 66, 38)),
     "larger_volumes": ("template", (50, 11, 8, 0)),
     "lost_node": ("decommission_lost, release_volume, volume, join, drained", (131, 29, 58, 0)),
-    "drain": ("extend, cordon, evict", (58, 12, 28, 0)),
+    "drain": ("extend, cordon, evict", (58, 11, 28, 0)),
     "decommission": ("decommission", (53, 7, 31, 0)),
     "pause": ("pause", (36, 4, 7, 0)),
     "settled": ("", (10, 0, 3, 0)),  # without a SQL session, each query is an exec
