@@ -444,7 +444,7 @@ def test_interrupted_replacement_of_a_lost_node_is_completed_after_another_opera
 def test_replacement_killed_at_any_write_is_completed_by_the_next_run(clock, before, kill_at_each_write):
     for at, world in kill_at_each_write(lambda: world_without_w3(clock), replace_node, before=before):
         try:  # a deploy in between refuses, or only records the new node
-            assert set(run_once(world)["steps"]) <= {"record", "settle"}, at
+            assert set(run_once(world)["steps"]) <= {"record", "settle", "recheck"}, at
         except TaskError as error:
             assert error.reason in ("replace_interrupted", "unschedulable", "timeout"), at
         replace_node(world)

@@ -58,16 +58,17 @@ def restart_id_to_continue(requested_options: t.Mapping[str, t.Any], observed: O
     """Return the `restart_id` of an interrupted restart that this run continues; "" if there is none.
 
     Playbook restart uses the current time as `restart_id`. After an interruption, it must continue with the former one
-    instead of restarting all pods again.
+    instead of restarting all pods again. That includes a restart that lacks only its last checks.
     """
     journal = observed.journal
+    operation = journal.last_operation if journal.unchecked else journal.operation
     former_id = str(observed.stored_options.get("restart_id") or "")
     are_times = all(map(_TIME.fullmatch, (former_id, str(requested_options.get("restart_id")))))
-    if journal.operation.name != OperationName.RECONFIGURE or not are_times:
+    if operation.name != OperationName.RECONFIGURE or not are_times:
         return ""
     # A run that was killed right after it wrote the template has not recorded the option yet.
     is_recorded = journal.options.get("restart_id") == former_id
-    is_from_this_operation = journal.given.get("restart_id", {}).get("since") == journal.operation.since
+    is_from_this_operation = journal.given.get("restart_id", {}).get("since") == operation.since
     return former_id if is_from_this_operation or not is_recorded else ""
 
 
