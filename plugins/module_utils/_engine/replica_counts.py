@@ -6,7 +6,7 @@ The database's own consistency check does not read time series, but `get_range_c
 replicas cannot be counted at the same moment, so each range is counted in rounds:
 
 1. Replicas are equal if their counts are the same once. If writes never pause, it is enough that their counts in
-   successive rounds overlap.
+   successive rounds overlap. Neither is enough to end an earlier finding.
 2. A replica is short if, for `CONFIRM_SECONDS`, it lacks the same number of rows whenever writes pause, or all its
    counts stay below all counts of another one. No node may be catching up.
 3. Anything else is undecided.
@@ -151,7 +151,8 @@ def compare_replicas(
 
     Args:
         may_have_extra_rows: whether a node's replica must not be the measure of the others.
-        is_known_short: whether a difference in this range needs no confirmation. It then counts as undecided.
+        is_known_short: whether an earlier check has found rows missing in this range. It is then equal only if it is
+            so between two writes. Otherwise it counts as undecided, without a confirmation.
     """
     result = Comparison()
     doubtful: dict[SeriesRange, list[Counts]] = {}
@@ -160,9 +161,11 @@ def compare_replicas(
     def count_twice(item: SeriesRange) -> None:
         """Count a doubtful range, and end the doubt if its replicas are equal or cannot be counted."""
         rounds = doubtful[item]
+        needs_rest = is_known_short(item)  # writes can make up for a few missing rows
         try:
             once = _count_rows(run_sql, item.id, item.nodes & live_nodes, times=1)
-            rounds += once if _are_same(once[0]) else _count_rows(run_sql, item.id, item.nodes & live_nodes, times=2)
+            is_enough = _are_same(once[0]) and not needs_rest
+            rounds += once if is_enough else _count_rows(run_sql, item.id, item.nodes & live_nodes, times=2)
         except (EngineError, TaskError) as error:  # it may have moved, or its node has just stopped
             log_ignored_error()
             result.error = error.text if isinstance(error, EngineError) else error.why
@@ -170,9 +173,10 @@ def compare_replicas(
             del doubtful[item]
             return
         is_busy = not _select_counts_at_rest(rounds)
-        if is_busy and len(rounds) < _FEWEST_BUSY_ROUNDS and not _are_same(rounds[-1]):
+        is_equal = _are_same(rounds[-1]) and (not needs_rest or rounds[-1] == rounds[-2])
+        if is_busy and len(rounds) < _FEWEST_BUSY_ROUNDS and not is_equal:
             count_twice(item)
-        elif _are_same(rounds[-1]) or (is_busy and _do_overlap(rounds[-_FEWEST_BUSY_ROUNDS:])):
+        elif is_equal or (is_busy and not needs_rest and _do_overlap(rounds[-_FEWEST_BUSY_ROUNDS:])):
             result.equal[item] = doubtful.pop(item)[-1]
 
     def add_moved_ranges() -> t.Iterator[SeriesRange]:

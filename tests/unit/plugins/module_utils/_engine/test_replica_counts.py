@@ -165,3 +165,19 @@ def test_replica_that_gets_each_write_a_moment_later_is_equal(clock, lag):
     assert (
         Database(clock, lambda node, seconds: 900 + 20 * math.floor((seconds - lag * (node == 1)) * 2)).compare().equal
     )
+
+
+@pytest.mark.parametrize("rows_a_second", [20, 50, 100, 150, 1000])
+def test_writes_do_not_hide_the_few_rows_that_a_replica_is_known_to_lack(clock, rows_a_second):
+    database = Database(clock, lambda node, seconds: 900 + rows_a_second * seconds - 2 * (node == 3))
+    assert not database.compare(is_known_short=lambda _range: True).equal
+
+
+def test_replica_that_was_short_is_equal_once_a_pause_between_writes_shows_it(clock):
+    database = Database(clock, lambda _node, seconds: 900 + 100 * min(seconds, 0.1))
+    assert database.compare(is_known_short=lambda _range: True).equal
+
+
+def test_one_count_that_is_equal_by_chance_does_not_clear_a_replica(clock):
+    database = Database(clock, lambda node, seconds: 900 + 2 * (seconds > 0.05) - 2 * (node == 3))
+    assert not database.compare(is_known_short=lambda _range: True).equal
