@@ -16,7 +16,7 @@ import pytest
 from tests.e2e.replicas.cluster import LOST_WRITE, NAME, Site, find_printed_repair, playbook_of, small_disks
 from tests.e2e.replicas.nemesis import AWAY, FULL_DISK, KILL, RECEIVER, SENDER, Fault, Nemesis
 from tests.support.background import repeating
-from tests.support.kind.kindlab import IMAGE, is_ready, temporary_place, until
+from tests.support.kind.kindlab import IMAGE, is_ready, on_node, temporary_place, until
 
 pytestmark = [
     pytest.mark.thorough,
@@ -30,6 +30,7 @@ COPY_BYTES = 1_500_000
 LAST_CHECK_SECONDS = 15  # a fault that comes so late in a run may come after its last check
 MOST_ATTEMPTS = 8
 SPLIT_GOSSIP = "exchange no gossip"
+NO_START_MODE = re.compile(rf"pod {NAME}-(\d+) cannot start.*cluster start mode file does not exist")
 
 
 class Operator:
@@ -58,6 +59,8 @@ class Operator:
             with self.nemesis.lurking(fault, patience=20 if playbook_of(command) == "restart" else 150):
                 has_succeeded, output = self.site.run(command)
                 ended = time.time()
+        if found := NO_START_MODE.search(output):
+            self._write_start_mode(int(found[1]))
         if SPLIT_GOSSIP in output:
             self._delete_ready_pod()  # a pod that is being replaced stays down until the next run
         else:
@@ -104,6 +107,13 @@ class Operator:
                 return
             command = find_printed_repair(output) or command
         pytest.fail("the repairs do not end")
+
+    def _write_start_mode(self, ordinal):
+        """Do what the manual says for a node that was killed during its first start."""
+        place = self.site.place
+        file = f"{place.directory(NAME, ordinal)}/kwbase.start_mode"
+        on_node(place.kube_node_of_volume(NAME, ordinal), "sh", "-c", 'printf start >"$1"', "sh", file)
+        self._record("no start mode", None, f"wrote the file of {NAME}-{ordinal}")
 
     def _delete_ready_pod(self):
         place = self.site.place
