@@ -109,7 +109,7 @@ class Operator:
         pytest.fail("the repairs do not end")
 
     def _write_start_mode(self, ordinal):
-        """Do what the manual says for a node that was killed during its first start."""
+        """Write the start mode file, as the manual says, for a node that was killed during its first start."""
         place = self.site.place
         file = f"{place.directory(NAME, ordinal)}/kwbase.start_mode"
         on_node(place.kube_node_of_volume(NAME, ordinal), "sh", "-c", 'printf start >"$1"', "sh", file)
