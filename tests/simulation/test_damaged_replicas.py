@@ -3,8 +3,10 @@
 """Whole runs on a database whose replicas of time series can be empty or have wrong values."""
 
 import re
+from contextlib import contextmanager
 
 import pytest
+from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import Handover
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_cluster import RemovalTask, SleepTask
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._modules.kaiwudb_node_decommission import (
@@ -253,6 +255,47 @@ def test_repair_fails_if_the_same_range_arrives_empty_again_without_a_line_in_th
     world = with_empty_replica(clock)
     world.after_move = lambda range_id, _old, new: world.empty.update({(1, new)} if range_id == 1 else ())
     assert "kw-1 (node 4) is damaged" in failure(repair, world, "kw-1").msg
+
+
+@contextmanager
+def pod_down(world):
+    world.crashing.add(world.mounted[world.uids()["kw-1"]])
+    world.settle()
+    yield
+    world.crashing.clear()
+    world.settle()
+
+
+def test_deploy_makes_the_check_of_one_that_has_waited_for_a_pod_in_vain(clock):
+    world = with_empty_replica(clock)
+    run_once(world)
+    with pod_down(world):
+        assert failure(run_once, world).reason == "timeout"
+    assert run_once(world, check=True)["steps"] == ["settle"]
+    assert failure(run_once, world).reason == GATE
+    follow_repair(world, failure(run_once, world).msg)
+    assert not run_once(world)["changed"]
+    assert run_once(world)["did"] == "nothing to do"
+
+
+def test_check_after_an_abandoned_wait_changes_nothing_and_is_made_once(clock):
+    world = SeriesWorld(clock)
+    run_once(world)
+    with pod_down(world):
+        assert run_once(world, seconds=5)["in_progress"]
+    result = run_once(world)
+    assert not result["changed"]
+    assert result["progress"][-1].startswith(PROOF)
+    assert run_once(world)["did"] == "nothing to do"
+
+
+def test_pod_that_returns_between_two_calls_of_a_run_is_checked(clock):
+    world = with_empty_replica(clock)
+    run_once(world)
+    call = {"seconds": 5, "again": True, "run_id": "one"}
+    with pod_down(world):
+        handover = Handover.from_dict(run_once(world, **call)["handover"])
+    assert failure(run_once, world, handover=handover, **call).reason == GATE
 
 
 def test_missed_check_does_not_hold_up_a_stop(clock):

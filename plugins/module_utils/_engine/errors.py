@@ -19,6 +19,9 @@ STORE_IN_USE = re.compile(r"IO error: (While )?lock.*: Resource temporarily unav
 # Message of `start` if it has not reached another node for 30 s.
 UNREACHABLE = "unable to contact the other nodes"
 
+# Message of `start` if an earlier start has created the store, but not its start mode file.
+NO_START_MODE = "cluster start mode file does not exist"
+
 # Part of the message with which the database stops if its disk is full. RocksDB begins it with a capital letter.
 NO_SPACE = re.compile("no space left on device", re.IGNORECASE)
 

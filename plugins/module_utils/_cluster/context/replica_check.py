@@ -19,6 +19,7 @@ from dataclasses import replace
 
 from ..._common.errors import TaskError
 from ..._common.log import log_ignored_error, suppress
+from ..._common.times import format_utc
 from ..._common.types import Object
 from ..._common.wording import join_first_few, pluralize
 from ..._engine import series_log
@@ -128,6 +129,17 @@ def forget_last_check(ctx: Context) -> None:
     ctx.handover.notes.pop("replica_check", None)
 
 
+def begin_unchecked_wait(ctx: Context) -> None:
+    """Let later runs check the replicas if this one fails or is killed while it waits for pods."""
+    if ctx.profile.has_time_series and not replica_findings.has_unchecked_wait(ctx.observed):
+        _store_entries(ctx, {replica_findings.UNCHECKED_WAIT: format_utc()})
+
+
+def end_unchecked_wait(ctx: Context) -> None:
+    if replica_findings.has_unchecked_wait(ctx.observed):
+        _store_entries(ctx, {replica_findings.UNCHECKED_WAIT: None})
+
+
 def _describe_process(pod: Object) -> str:
     return f"{pod['metadata'].get('uid')} {restart_count_of(pod)} {is_pod_ready(pod)}"
 
@@ -230,9 +242,7 @@ def _count(
 
 
 def _store_findings(ctx: Context, check: ReplicaCheck, logs: t.Mapping[int, NodeLog], *, notes_starts: bool) -> None:
-    """Store the findings if they have changed. An account that may only read goes without."""
-    names = ctx.names
-    configmaps = ctx.observed.objects["ConfigMap"]
+    """Store the findings if they have changed."""
     lasting = replica_damage.omit_disputed(check.findings)
     entries = replica_findings.build_changed_entries(ctx.observed, lasting, check.ended_findings)
     disproved = find_lossy_crashes(ctx.observed, logs).values() if check.answer is Answer.EQUAL else ()
@@ -240,6 +250,13 @@ def _store_findings(ctx: Context, check: ReplicaCheck, logs: t.Mapping[int, Node
     entries.update(replica_findings.build_entries_of_crashes(ctx.observed, check.crashes, harmless))
     if notes_starts:
         entries.update(replica_findings.build_entry_of_checked_starts(ctx.observed, check.logged_nodes))
+    _store_entries(ctx, entries)
+
+
+def _store_entries(ctx: Context, entries: t.Mapping[str, str | None]) -> None:
+    """Change these entries beside the journal. This needs no lock. An account that may only read goes without."""
+    names = ctx.names
+    configmaps = ctx.observed.objects["ConfigMap"]
     if not entries or ctx.call.check or names.journal not in configmaps:
         return
     with suppress(KubeError):

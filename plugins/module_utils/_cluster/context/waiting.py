@@ -12,7 +12,8 @@ from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
 from ..._common.times import format_rounded_duration
 from ..._common.wording import user_option_name
-from ..._engine.errors import NO_SPACE, STORE_IN_USE, UNREACHABLE, find_crash_cause
+from ..._engine.errors import NO_SPACE, NO_START_MODE, STORE_IN_USE, UNREACHABLE, find_crash_cause
+from ..._engine.profiles import START_MODE_FILE
 from ..._kube.errors import KubeError, suppress_http_status
 from ..plan.volumes import growth, missing_directories
 from ..spec.images import suggest_other_names
@@ -232,6 +233,11 @@ def _build_permanent_failure_error(
         remedy = (
             "If only root can write into volumes of this storage class, or run the image's program, set "
             f"{user_option_name('run_as')} to image and run again."
+        )
+    elif NO_START_MODE in crash_cause and not (ctx.spec.single_node or ctx.spec.single_replica):
+        remedy = (
+            f"This is a bug of KWDB. Write the word start, without a newline, into the file {START_MODE_FILE} in the "
+            "pod's data directory, and run again."
         )
     elif verdict.never == Reason.CONTAINER_CRASH and is_upgrade_stuck(ctx.refresh_database_nodes()):
         remedy = f"{explain_stuck_upgrade(ctx.observed)}."

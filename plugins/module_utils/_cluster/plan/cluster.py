@@ -23,6 +23,7 @@ from ..state.lost_majority import check_majority
 from ..state.not_serving import describe_pods_that_lost_their_data
 from ..state.observed import Observed, are_all_pods_serving
 from ..state.power_failure import Syncing
+from ..state.replica_findings import has_unchecked_wait
 from ..state.way_back import build_end_of_maintenance
 from . import (
     backup_schedule,
@@ -416,10 +417,17 @@ def _refuse_during_replacement_or_maintenance(observed: Observed) -> None:
 
 
 def _plan_wait_for_pods(observed: Observed, steps: t.Sequence[Step]) -> list[Step]:
-    """Return a step that waits for pods that are down, unless another step waits for them."""
+    """Return a step that waits for pods that are down, unless another step waits for them.
+
+    The wait of an earlier run is repeated until its last check has passed, even if the pods have returned since.
+    """
     waits = any(step.has(Trait.WAITS) for step in steps)
-    if observed.statefulset is None or not observed.initialized or are_all_pods_serving(observed):
+    if observed.statefulset is None or not observed.initialized:
         return []
+    if are_all_pods_serving(observed):
+        is_due = has_unchecked_wait(observed) and not any(step.kind is Kind.SETTLE for step in steps)
+        title = "check the replicas, because a pod was down during an earlier run"
+        return [Step(Kind.SETTLE, title=title)] if is_due else []
     # A scale out also waits for every pod, but only after it has begun. So refuse it here.
     if not waits or any(step.has(Trait.ADDS_NODE) for step in steps):
         _refuse_during_replacement_or_maintenance(observed)

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The checks of pods, volumes and replicas after the last step of a run.
 
-The journal keeps the steps of finished operations until the replicas have passed. So if a run is killed before that,
-or finds damage, the next one checks them again.
+The journal keeps the steps of finished operations, and a wait for pods, until the replicas have passed. So if a run is
+killed before that, or finds damage, the next one checks them again.
 """
 
 from __future__ import annotations
@@ -13,8 +13,9 @@ from dataclasses import replace
 from ..._common.errors import Reason, TaskError
 from ..context.context import Context
 from ..context.gate_checks import end_with_replica_check
+from ..context.replica_check import end_unchecked_wait
 from ..plan.plan import Plan
-from ..plan.step_kinds import Trait, parse_step_id
+from ..plan.step_kinds import Kind, Trait, parse_step_id
 from ..state.records import Rollback
 from ..steps import durability, moves
 from ..steps.health import raise_if_pods_are_down
@@ -33,6 +34,8 @@ def judge_run(task: Task, ctx: Context, plan: Plan, rollback_cause: Rollback) ->
     steps = list(map(parse_step_id, step_ids))
     if task.effect is Effect.CHANGES_CLUSTER:
         end_with_replica_check(ctx, moves.check_replicas_after(ctx, steps), "all steps are done", ctx.spec.waive)
+        if any(step.kind is Kind.SETTLE for step in steps):
+            end_unchecked_wait(ctx)
     try:
         durability.check_volumes_after_run(ctx, [step.kind for step in steps])
     except TaskError as error:

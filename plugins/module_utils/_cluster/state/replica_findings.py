@@ -22,9 +22,17 @@ from ..._engine.series_log import may_mix_devices
 from ..._engine.suspect_periods import SuspectPeriod
 from .observed import Observed
 
+# Since when a run has waited for pods, until the replicas have passed their check. A run that only waits has no lock,
+# so this is an entry of its own beside the journal.
+UNCHECKED_WAIT = "unchecked-wait"
+
 
 def _read_configmap(observed: Observed) -> dict[str, str]:
     return observed.objects["ConfigMap"].get(observed.names.journal, {}).get("data") or {}
+
+
+def has_unchecked_wait(observed: Observed) -> bool:
+    return UNCHECKED_WAIT in _read_configmap(observed)
 
 
 def read_stored_findings(observed: Observed) -> list[Finding]:

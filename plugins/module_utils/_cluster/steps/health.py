@@ -9,6 +9,7 @@ import typing as t
 from ..._common.errors import Reason, TaskError
 from ..._common.log import suppress
 from ..._common.remedy import Remedy
+from ..context import replica_check
 from ..context.context import CallTimeOver, Context
 from ..context.waiting import wait_until_done
 from ..plan.step import Step
@@ -89,8 +90,13 @@ def raise_if_silent_pod_has_crashed(ctx: Context, silent: t.Sequence[str]) -> No
             )
 
 
+def _settle(ctx: Context, step: Step) -> None:
+    replica_check.begin_unchecked_wait(ctx)
+    wait_until_pods_serve(ctx, step)
+
+
 PARTS = {
-    Kind.SETTLE: [Part(wait_until_pods_serve)],
+    Kind.SETTLE: [Part(_settle)],
 }
 
 
