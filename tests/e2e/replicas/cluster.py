@@ -17,6 +17,7 @@ from tests.support.kind.kindlab import Process, is_ready, on_node, until, worker
 NAME = "plant"
 DISK_SIZE = "3G"
 LOST_WRITE = "may lack the last rows"  # on KWDB 3.2.1, in all replicas of a range
+WRITE_START_MODE = 'printf start >"$1"'
 _LONGEST_RUN = 2400  # seconds
 
 
@@ -70,6 +71,11 @@ class Site:
     def accept_values(self):
         accepted = {"wrong-values-accepted-until": f"{datetime.now(timezone.utc):%FT%TZ}"}
         self.place.patch("configmap", f"{NAME}-journal", {"data": accepted})
+
+    def change_start_mode_file(self, ordinal, script):
+        """Run a shell script on the pod's Kubernetes node, with the file as $1."""
+        file = f"{self.place.directory(NAME, ordinal)}/kwbase.start_mode"
+        on_node(self.place.kube_node_of_volume(NAME, ordinal), "sh", "-c", script, "sh", file)
 
     def check_replicas(self):
         """Make the check of `status` in this process, because starting Ansible would take longer than the check."""

@@ -13,10 +13,18 @@ import time
 
 import pytest
 
-from tests.e2e.replicas.cluster import LOST_WRITE, NAME, Site, find_printed_repair, playbook_of, small_disks
+from tests.e2e.replicas.cluster import (
+    LOST_WRITE,
+    NAME,
+    WRITE_START_MODE,
+    Site,
+    find_printed_repair,
+    playbook_of,
+    small_disks,
+)
 from tests.e2e.replicas.nemesis import AWAY, FULL_DISK, KILL, RECEIVER, SENDER, Fault, Nemesis
 from tests.support.background import repeating
-from tests.support.kind.kindlab import IMAGE, is_ready, on_node, temporary_place, until
+from tests.support.kind.kindlab import IMAGE, is_ready, temporary_place, until
 
 pytestmark = [
     pytest.mark.thorough,
@@ -110,9 +118,7 @@ class Operator:
 
     def _write_start_mode(self, ordinal):
         """Write the start mode file, as the manual says, for a node that was killed during its first start."""
-        place = self.site.place
-        file = f"{place.directory(NAME, ordinal)}/kwbase.start_mode"
-        on_node(place.kube_node_of_volume(NAME, ordinal), "sh", "-c", 'printf start >"$1"', "sh", file)
+        self.site.change_start_mode_file(ordinal, WRITE_START_MODE)
         self._record("no start mode", None, f"wrote the file of {NAME}-{ordinal}")
 
     def _delete_ready_pod(self):
