@@ -5,6 +5,8 @@ minor_changes:
   - If the namespace and the PersistentVolumes are gone, ``deploy`` uses the local directories again when ``confirm`` is the cluster's id.
   - Runs that archive a local directory print where its data is.
 bugfixes:
+  - A run no longer recreates a crashing pod of a paused cluster.
+  - With time series, a scale out waits for a pod that is down before it adds a node, instead of afterwards. ``kaiwudb_waive=replicas_equal`` adds it at once.
   - If the pods serve another database than the recorded one, ``backup``, ``restore`` and ``migrate`` warn.
   - A run no longer accepts an empty database that has taken the place of the recorded one. It fails with the reason ``cluster_id``,
     and so does the alert of ``status``. To accept the new database, give its id as ``confirm``.

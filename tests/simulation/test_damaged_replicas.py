@@ -274,8 +274,54 @@ def test_deploy_makes_the_check_of_one_that_has_waited_for_a_pod_in_vain(clock):
     assert run_once(world, check=True)["steps"] == ["settle"]
     assert failure(run_once, world).reason == GATE
     follow_repair(world, failure(run_once, world).msg)
-    assert not run_once(world)["changed"]
     assert run_once(world)["did"] == "nothing to do"
+
+
+def test_start_and_check_mode_know_of_the_check_that_a_wait_has_left(clock):
+    world = with_empty_replica(clock)
+    run_once(world)
+    with pod_down(world):
+        failure(run_once, world)
+    assert any("not passed its last check" in warning for warning in run_once(world, check=True)["warnings"])
+    assert failure(run_once, world, **START).reason == GATE
+
+
+def test_scale_out_adds_no_node_while_a_pod_is_down_unless_waived(clock):
+    world = SeriesWorld(clock)
+    with pod_down(world):
+        assert "kw-3 was not added" in failure(run_once, world, options={"replicas": 4}).msg
+        assert world.replicas == 3
+        failure(run_once, world, options={"replicas": 4, "waive": [GATE]})
+        assert world.replicas == 4
+
+
+def test_scale_out_checks_a_pod_that_returns_before_it_adds_a_node(clock):
+    world = SeriesWorld(clock)
+    call = {"options": {"replicas": 4}, "seconds": 5, "again": True, "run_id": "one"}
+    with pod_down(world):
+        handover = Handover.from_dict(run_once(world, **call)["handover"])
+    world.empty.add((1, 2))
+    assert failure(run_once, world, handover=handover, **call).reason == GATE
+    assert world.replicas == 3
+
+
+def test_restart_begins_with_a_warning_of_stored_findings(clock):
+    world = with_empty_replica(clock)
+    read_status(world)
+    progress = failure(run_once, world, options={"restart_id": "now"}).facts["progress"]
+    assert "Repair them before a restart" in progress[0]
+
+
+def test_crashing_pod_of_a_paused_cluster_is_not_recreated(clock):
+    world = SeriesWorld(clock)
+    run_once(world)
+    run_once(world, options={"paused": True})
+    clock.now += 60
+    uids = world.uids()
+    world.poisoned.add(uids["kw-1"])
+    world.settle()
+    assert failure(run_once, world).reason == "container_crash"
+    assert world.uids() == uids
 
 
 def test_check_after_an_abandoned_wait_changes_nothing_and_is_made_once(clock):

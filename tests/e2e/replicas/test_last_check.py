@@ -67,6 +67,5 @@ def test_deploy_fails_after_one_that_has_waited_in_vain_for_the_damaged_node(pla
     has_succeeded, output = site.run(site.build_command("deploy"))
     assert (has_succeeded, "all steps are done, but" in output) == (False, True)
     follow_repairs(site, output)
-    assert "replicas equal" in site.must_play("deploy")
     assert "nothing to do" in site.must_play("deploy")
     assert site.readings.find_wrong_devices() == []

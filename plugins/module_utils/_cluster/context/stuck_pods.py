@@ -23,11 +23,12 @@ def recreate_pod_that_failed_before_run(ctx: Context, verdict: Verdict) -> bool:
     """Delete a pod that cannot start, so that it is created again. Return whether this was done.
 
     This happens once for each pod, and only if the pod is older than the run: the user has probably corrected the cause
-    since, but the kubelet retries only after up to five minutes.
+    since, but the kubelet retries only after up to five minutes. The pods of a paused cluster stay as they are.
     """
     if (
         verdict.never not in (Reason.CONTAINER_CRASH, Reason.IMAGE_PULL)
         or verdict.pod not in ctx.observed.expected_pods()
+        or ctx.observed.paused_by
     ):
         return False
     pod = ctx.client.get("Pod", verdict.pod, ctx.spec.namespace)

@@ -17,6 +17,7 @@ from ..._engine.profiles import START_MODE_FILE
 from ..._kube.errors import KubeError, suppress_http_status
 from ..plan.volumes import growth, missing_directories
 from ..spec.images import suggest_other_names
+from ..spec.names import ordinal_in_name
 from ..spec.ports import list_ports_between_nodes
 from ..state.damaged_stores import shows_damaged_store
 from ..state.lost_majority import describe_majority_loss_remedy, explain_lost_majority
@@ -235,10 +236,7 @@ def _build_permanent_failure_error(
             f"{user_option_name('run_as')} to image and run again."
         )
     elif NO_START_MODE in crash_cause and not (ctx.spec.single_node or ctx.spec.single_replica):
-        remedy = (
-            f"This is a bug of KWDB. Write the word start, without a newline, into the file {START_MODE_FILE} in the "
-            "pod's data directory, and run again."
-        )
+        remedy = _advise_on_start_mode(ctx, verdict.pod)
     elif verdict.never == Reason.CONTAINER_CRASH and is_upgrade_stuck(ctx.refresh_database_nodes()):
         remedy = f"{explain_stuck_upgrade(ctx.observed)}."
     elif verdict.never == Reason.CONTAINER_CRASH and shows_damaged_store(ctx.observed, "\n".join(evidence["log"])):
@@ -278,6 +276,17 @@ def _add_pull_error_to_verdict(verdict: Verdict, events: t.Sequence[str]) -> Ver
         return verdict
     answer = extract_cause_from_kubelet_message(failures[-1])
     return replace(verdict, why=f"{verdict.why}: {answer}", reported=answer)
+
+
+def _advise_on_start_mode(ctx: Context, pod: str) -> str:
+    volume = ctx.observed.volume(ordinal_in_name(pod) or 0) if ctx.spec.storage == "local" else None
+    if volume is None:
+        place = (
+            f"{START_MODE_FILE} on the pod's volume, or replace the node (playbook replace_node, kaiwudb_node={pod})"
+        )
+    else:
+        place = f"{volume['spec']['local']['path']}/{START_MODE_FILE} on {ctx.observed.kube_node_of(pod)}"
+    return f"This is a bug of KWDB. Write the word start, without a newline, into the file {place}. Then run again."
 
 
 def _advise_on_image(ctx: Context, error: str) -> str:

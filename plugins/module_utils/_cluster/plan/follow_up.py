@@ -63,9 +63,9 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
     return replace(_insert_steps(plan, observed, end, steps), warnings=(*plan.warnings, *_warn_of_gaps(streams or ())))
 
 
-def add_step_for_missed_checks(plan: Plan, observed: Observed) -> Plan:
-    """Return a plan that leads to the last checks, which an earlier run has not passed. Any writing step does that."""
-    if plan.has_writing_steps:
+def add_step_for_missed_checks(plan: Plan, observed: Observed, unchecked: t.Iterable[str]) -> Plan:
+    """Return a plan that leads to the last checks of these steps. Any writing step does that, and so do they."""
+    if plan.has_writing_steps or {step.id for step in plan.steps}.issuperset(unchecked):
         return plan
     step = Step(Kind.RECHECK, title="an earlier run has missed or failed its last check of replicas and volumes")
     return _insert_steps(plan, observed, len(plan.steps), [step])

@@ -32,11 +32,13 @@ from ..plan.deferred import build_result_without_cluster
 from ..plan.plan import Plan
 from ..plan.rollout import restart_id_to_continue
 from ..plan.snapshot import add_warning_of_outdated_snapshot
+from ..plan.step_kinds import Trait
 from ..plan.volumes.claims import list_terminating_volume_warnings
 from ..spec.spec import resolve_spec
 from ..state import copied_namespace, look
 from ..state.no_cluster import build_missing_cluster_error
 from ..state.rebuild import omit_options_that_wait
+from ..state.replica_findings import warn_before_restart
 from ..state.unfinished_change import PLACEMENT_OPTIONS, build_undoing_remedy, find_earlier_values
 from .foreign_objects import check_names_of_plan
 from .preflight import add_deletions_to_plan
@@ -166,6 +168,8 @@ def _make_first_plan(task: Task, ctx: Context) -> Plan:
     else:
         plan = add_warning_of_outdated_snapshot(plan_with_preflight(task, ctx), ctx.observed)
         plan = add_deletions_to_plan(ctx, check_names_of_plan(ctx, plan))
+        if any(step.has(Trait.RESTARTS_PODS) or step.has(Trait.STOPS_ALL_PODS) for step in plan.steps):
+            plan = plan.with_notices(*warn_before_restart(ctx.observed))
         ctx.handover.first = build_plan_result(plan)
     _mark_interrupted_step_done_if_unplanned(ctx, plan)
     return plan
@@ -178,6 +182,10 @@ def _build_no_op_result(task: Task, ctx: Context, plan: Plan) -> Result:
     for line in list_terminating_volume_warnings(ctx.observed):
         ctx.report_progress(line)
     result = build_run_result(ctx, plan)
+    if task.list_unchecked_steps(ctx.observed):  # only in check mode, because other runs have a step for that
+        result["warnings"].append(
+            "an earlier run has not passed its last check of replicas. Playbook deploy repeats it."
+        )
     return result | task.describe_plan(ctx, plan) if ctx.call.check else result
 
 

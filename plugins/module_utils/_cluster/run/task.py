@@ -15,10 +15,12 @@ from ..context.context import Context
 from ..plan.follow_up import add_step_for_missed_checks
 from ..plan.plan import Plan, add_warning_of_pause, refuse_steps_during_pause
 from ..plan.step import Step
+from ..plan.step_kinds import Kind
 from ..spec.names import Names
 from ..spec.spec import Spec
 from ..state.observed import Observed
 from ..state.other_database import refuse_other_database
+from ..state.replica_findings import has_unchecked_wait
 from ..state.sleep import build_stopped_refusal
 from .preflight import Draft
 
@@ -83,7 +85,7 @@ class Task:
         """Return the journal's steps whose last checks this run makes. A stopped or paused cluster is checked later."""
         if self.effect is not Effect.CHANGES_CLUSTER or observed.stopped_since or observed.paused_by:
             return ()
-        return observed.journal.unchecked
+        return (*observed.journal.unchecked, *([Kind.SETTLE.value] if has_unchecked_wait(observed) else []))
 
     def describe_plan(self, ctx: Context, plan: Plan) -> Result:
         """Return the values that this task returns only in check mode."""
@@ -108,9 +110,8 @@ def plan_again(task: Task, ctx: Context) -> Plan:
 def _draft_plan(task: Task, ctx: Context) -> Draft:
     refuse_other_database(ctx.spec, ctx.observed)
     draft = task.plan(ctx)
-    if not task.list_unchecked_steps(ctx.observed):
-        return draft
-    return replace(draft, plan=add_step_for_missed_checks(draft.plan, ctx.observed))
+    unchecked = task.list_unchecked_steps(ctx.observed)
+    return replace(draft, plan=add_step_for_missed_checks(draft.plan, ctx.observed, unchecked))
 
 
 def _check_pause(ctx: Context, plan: Plan) -> Plan:

@@ -131,6 +131,11 @@ def warn_of_stored_findings(observed: Observed) -> list[str]:
     return [*_warn_of_nodes(observed), *crashes]
 
 
+def warn_before_restart(observed: Observed) -> list[str]:
+    risk = "Repair them before a restart, after which a damaged node may answer all queries."
+    return [f"{warning} {risk}" for warning in _warn_of_nodes(observed)]
+
+
 def _warn_of_nodes(observed: Observed) -> list[str]:
     members = {node.id for node in observed.member_nodes() if not node.is_decommissioning}
     nodes = sorted({finding.node for finding in read_stored_findings(observed)} & members)

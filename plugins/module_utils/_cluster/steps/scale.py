@@ -6,12 +6,15 @@ from __future__ import annotations
 
 import time
 
-from ..._common.errors import Reason, Refusal
+from ..._common.errors import Reason, Refusal, TaskError
 from ..._common.log import suppress
 from ..._common.remedy import RUN_AGAIN, Remedy
+from ..._common.wording import user_option_name
 from ..._engine.errors import EngineError
 from ..context.context import Context
+from ..context.replica_check import check_replicas_once
 from ..context.waiting import wait_until_done
+from ..gates import replicas as replicas_gate
 from ..gates.gate import Gate
 from ..plan.step import ScaleOutStep, Step
 from ..plan.step_kinds import Kind
@@ -26,6 +29,22 @@ from .part import Part
 from .rollout import statefulset
 from .rollout.release_gates import check_releases_before_step
 from .volumes import identity, old_stores
+
+
+def await_pods_that_are_down(ctx: Context, step: Step) -> None:
+    """Wait for them if there are time series. One may return with wrong values, which the new node would attract."""
+    if not ctx.observed.unready_pods or replicas_gate.NAME in ctx.spec.waive:
+        return
+    if not (moves.needs_check_before(ctx, step) and check_replicas_once(ctx)):
+        return
+    try:
+        health.wait_until_pods_serve(ctx, step)
+    except TaskError as error:
+        error.add_remedy(
+            f"{step.pod} was not added, because the replicas of a pod that is down cannot be checked. To add it "
+            f"anyway, set {user_option_name('waive')}={replicas_gate.NAME}."
+        )
+        raise
 
 
 def add_pod(ctx: Context, step: ScaleOutStep) -> None:
@@ -129,7 +148,11 @@ def _check_pod_gone(ctx: Context, pod: str) -> Verdict:
 
 
 PARTS = {
-    Kind.SCALE_OUT: [moves.BEFORE, Part(add_pod, gates=check_releases_before_step)],
+    Kind.SCALE_OUT: [
+        Part(await_pods_that_are_down, changes_cluster=False),
+        moves.BEFORE,
+        Part(add_pod, gates=check_releases_before_step),
+    ],
     Kind.SCALE_IN: [
         moves.BEFORE,
         Part(decommission_last_node, gates=gates_before_scale_in),
