@@ -316,7 +316,7 @@ def test_crashing_pod_of_a_paused_cluster_is_not_recreated(clock):
     world = SeriesWorld(clock)
     run_once(world)
     run_once(world, options={"paused": True})
-    clock.now += 60
+    world["Pod/kw-1"]["metadata"]["creationTimestamp"] = format_utc(clock.time() - 60)
     uids = world.uids()
     world.poisoned.add(uids["kw-1"])
     world.settle()

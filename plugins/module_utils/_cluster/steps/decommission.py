@@ -17,6 +17,7 @@ from ..context.countdown import Countdown
 from ..context.gate_checks import refuse_failed_gates
 from ..gates import disruption, scale
 from ..gates.gate import Gate
+from ..plan.maintenance import STORE_DEAD_SETTING
 from ..plan.step import NodeStep, Step
 from ..plan.step_kinds import Kind, Trait
 from ..spec.names import ordinal_in_name
@@ -35,6 +36,10 @@ _LARGE_POLL_SECONDS = 15.0  # while so much is left that its transfer takes long
 _DROPPED_DATABASE = (
     "Some belong to a dropped database. New nodes refuse its time series until the database has deleted them, by "
     "default after 25 hours. To shorten that, see docs/en/known-issues.md, Ranges of a dropped database."
+)
+_UNKNOWN_STORE = (
+    f"A node that has started since this one went down may leave them alone until {STORE_DEAD_SETTING} has passed "
+    "since that start, by default 30 minutes."
 )
 
 
@@ -223,6 +228,8 @@ def _fail_stalled_decommission(ctx: Context, step: Step, node_id: int, remaining
     details = " ".join(known_causes) or f"These ranges do not move: {format_ranges_by_table(unmoved_ranges)}"
     if not known_causes and any(item.is_of_dropped_database for item in unmoved_ranges):
         details += f". {_DROPPED_DATABASE}"
+    elif not known_causes and not any(node.id == node_id and node.is_live for node in ctx.observed.nodes or ()):
+        details += f". {_UNKNOWN_STORE}"
     cause = (
         f"node {node_id} ({step.pod or 'no pod'}) still has {remaining} replicas, and none has moved for "
         f"{format_rounded_duration(limit)}. {details}"

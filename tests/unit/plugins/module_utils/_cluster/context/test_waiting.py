@@ -100,7 +100,7 @@ BAD_PORT = '* ERROR: ERROR: x\n*\nERROR: port not specified\nFailed running "sta
         (UNSCHEDULABLE, "", {}, "anti_affinity"),
         (CRASH, BAD_PORT, {}, ": port not specified[.]$"),
         (CRASH, "ERROR: permission denied", {}, "run_as"),
-        (CRASH, "ERROR: cluster start mode file does not exist", {}, "word start, .* kwbase.start_mode"),
+        (CRASH, "ERROR: cluster start mode file does not exist", {}, "word start, .*/db.kw-2/kwbase.start_mode on w3"),
         (CRASH, "sh: 1: exec: /kaiwudb/bin/kwbase: Permission denied", {}, "run_as"),
         (replace(PULL, reported="ImageInspectError"), "", {}, "CRI-O .* docker.io/kwdb/kwdb:3.2.1"),
         (PULL, "", {}, "aliyuncs.com/kwdb/kwdb:3.2.1.*ghcr.io/kwdb/kwdb:3.2.1"),

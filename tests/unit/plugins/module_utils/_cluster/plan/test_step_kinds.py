@@ -108,7 +108,7 @@ def test_only_waiting_step_kinds_and_parts_count_as_no_change():
     checks = (moves.BEFORE, moves.AFTER)
     own_parts = ((name, part) for name, parts in PARTS.items() for part in parts if part not in checks)
     waiting_parts = [name for name, part in own_parts if not part.changes_cluster]
-    assert waiting_parts == ["issuance", "initialize", "template", "probe"]
+    assert waiting_parts == ["issuance", "initialize", "template", "scale_out", "probe"]
 
 
 def test_interrupted_step_is_rebuilt_with_the_step_class_of_its_kind():

@@ -165,6 +165,13 @@ def test_stalled_decommission_names_a_dropped_database(clock, name, is_named):
     assert ("dropped database" in failure(decommission.decommission_node, ctx, LAST, 5).msg) is is_named
 
 
+@pytest.mark.parametrize("is_live", [False, True])
+def test_stalled_decommission_of_a_dead_node_names_the_setting_that_ends_the_stall(clock, is_live):
+    ctx = draining_context(clock, {0: 7})
+    ctx.rows = [*THREE_ROWS, row(5, 4, is_live=is_live)]
+    assert ("time_until_store_dead" in failure(decommission.decommission_node, ctx, LAST, 5).msg) is not is_live
+
+
 def test_stalled_scale_in_with_rollback_recommissions_the_node_and_ends(clock):
     ctx = draining_context(clock, {0: 7}, on_failure="rollback")
     with refused("stalled", undone=True):
