@@ -70,7 +70,7 @@ class Operator:
         if found := NO_START_MODE.search(output):
             self._write_start_mode(int(found[1]))
         if SPLIT_GOSSIP in output:
-            self._delete_ready_pod()  # a pod that is being replaced stays down until the next run
+            self._delete_ready_pod(output)  # a pod that is being replaced stays down until the next run
         else:
             self.site.await_calm()
         outcome = "succeeded" if has_succeeded else f"stopped: {summarize_failure(output)}"
@@ -121,9 +121,10 @@ class Operator:
         self.site.change_start_mode_file(ordinal, WRITE_START_MODE)
         self._record("no start mode", None, f"wrote the file of {NAME}-{ordinal}")
 
-    def _delete_ready_pod(self):
+    def _delete_ready_pod(self, output):
         place = self.site.place
-        pod = next(name for name, pod in sorted(place.pods(NAME).items()) if is_ready(pod))
+        ready_pods = [name for name, pod in sorted(place.pods(NAME).items()) if is_ready(pod)]
+        pod = next((name for name in ready_pods if f"delete pod {name}" in output), ready_pods[0])
         place.kubectl("delete", "pod", pod)
         self._record("split gossip", None, f"deleted {pod}")
 
