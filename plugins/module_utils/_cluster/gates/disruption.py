@@ -44,13 +44,13 @@ def _describe_remedy_for_down_nodes(observed: Observed, down_nodes: t.Sequence[N
     pods = [pod for node in down_nodes if (pod := observed.pod_of_database_node(node))]
     if remedy := next(filter(None, (describe_kube_node_remedy(observed, pod) for pod in pods)), ""):
         return remedy
-    if pod := next((pod for pod in pods if pod in observed.ready_pods), ""):
-        return (
-            "Repair the network first. If it works, the nodes may have split into groups that exchange no gossip. "
+    if pod := next(iter(pods), ""):
+        advice = f"Bring it back first, or replace it if its data is lost (playbook replace_node, kaiwudb_node={pod})."
+        gossip = (
+            " If the network works, the nodes may have split into groups that exchange no gossip. "
             f"Then delete pod {pod} (docs/en/known-issues.md)."
         )
-    if pod := next(iter(pods), ""):
-        return f"Bring it back first, or replace it if its data is lost (playbook replace_node, kaiwudb_node={pod})."
+        return advice + gossip if pod in observed.ready_pods else advice
     return "Bring it back first, or decommission it as dead (playbook decommission)."
 
 

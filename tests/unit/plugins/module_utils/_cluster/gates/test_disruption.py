@@ -96,6 +96,11 @@ def test_remedy_of_gate_nodes_live_for_a_dead_node_depends_on_its_kubernetes_nod
     assert remedy in gates_of(state)["nodes_live"].sentence
 
 
+def test_gate_nodes_live_names_split_gossip_if_the_pod_of_a_dead_node_is_ready():
+    state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2)])
+    assert "exchange no gossip. Then delete pod kw-1" in gates_of(state)["nodes_live"].sentence
+
+
 def test_gate_nodes_live_advises_to_replace_a_pod_that_lost_its_data():
     """Its claim was deleted, so no pod can bring the dead node back."""
     state = live(nodes=[row(1, 0), row(2, 1, is_live=False), row(3, 2), row(4, 1)])
