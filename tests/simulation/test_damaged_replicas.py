@@ -286,6 +286,15 @@ def test_start_and_check_mode_know_of_the_check_that_a_wait_has_left(clock):
     assert failure(run_once, world, **START).reason == GATE
 
 
+def test_check_stays_due_while_the_pod_is_down(clock):
+    world = SeriesWorld(clock)
+    run_once(world)
+    with pod_down(world):
+        failure(run_once, world)
+        assert run_once(world, DecommissionTask, node="kw-0", state="active")["steps"] == ["recheck"]
+    assert run_once(world)["steps"] == ["settle"]
+
+
 def test_scale_out_adds_no_node_while_a_pod_is_down_unless_waived(clock):
     world = SeriesWorld(clock)
     with pod_down(world):

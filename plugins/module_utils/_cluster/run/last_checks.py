@@ -34,7 +34,7 @@ def judge_run(task: Task, ctx: Context, plan: Plan, rollback_cause: Rollback) ->
     steps = list(map(parse_step_id, step_ids))
     if task.effect is Effect.CHANGES_CLUSTER:
         end_with_replica_check(ctx, moves.check_replicas_after(ctx, steps), "all steps are done", ctx.spec.waive)
-        if any(step.kind is Kind.SETTLE for step in steps):
+        if any(step.kind is Kind.SETTLE for step in steps) and not ctx.observed.unready_pods:
             end_unchecked_wait(ctx)
     try:
         durability.check_volumes_after_run(ctx, [step.kind for step in steps])
