@@ -879,6 +879,7 @@ releases:
       - A run no longer accepts an empty database that has taken the place of the
         recorded one. It fails with the reason ``cluster_id``, and so does the alert
         of ``status``. To accept the new database, give its id as ``confirm``.
+      - A run no longer recreates a crashing pod of a paused cluster.
       - A run that completed an interrupted backup succeeded without the rows that
         were written since. It now adds a current backup.
       - A run that continues an interrupted change of an option which the inventory
@@ -967,6 +968,9 @@ releases:
         from which it is used, and name this condition in both phases.
       - With fewer nodes and another image in the inventory, ``scale`` and ``upgrade``
         named each other. Both now name ``rollout``.
+      - With time series, a scale out waits for a pod that is down before it adds
+        a node, instead of afterwards. ``kaiwudb_waive=replicas_equal`` adds it at
+        once.
       - '``kaiwudb_durability=auto`` chooses ``sync`` if ``ts.txn.atomicity.enabled``
         is set, which excludes ``journal``.'
       - kaiwudb_backup_info - with ``max_age``, a recent backup of one database hid
@@ -1072,4 +1076,4 @@ releases:
     - 1.6.0-values.yml
     - 1.6.0-variables.yml
     - 1.6.0.yml
-    release_date: '2027-01-09'
+    release_date: '2027-01-10'
