@@ -64,7 +64,7 @@ def add_follow_up_steps(plan: Plan, observed: Observed, streams: t.Sequence[Stre
 
 
 def add_step_for_missed_checks(plan: Plan, observed: Observed, unchecked: t.Iterable[str]) -> Plan:
-    """Return a plan that leads to the last checks of these steps. Any writing step does that, and so do they."""
+    """Return the plan with the step `recheck`, unless it has a writing step or repeats all unchecked steps."""
     if plan.has_writing_steps or {step.id for step in plan.steps}.issuperset(unchecked):
         return plan
     step = Step(Kind.RECHECK, title="an earlier run has missed or failed its last check of replicas and volumes")

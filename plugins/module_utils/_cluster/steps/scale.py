@@ -32,7 +32,7 @@ from .volumes import identity, old_stores
 
 
 def await_pods_that_are_down(ctx: Context, step: Step) -> None:
-    """Wait for them if there are time series. One may return with wrong values, which the new node would attract."""
+    """Wait for pods that are down, if there are time series. One may return and send wrong values to the new node."""
     if not ctx.observed.unready_pods or replicas_gate.NAME in ctx.spec.waive:
         return
     if not (moves.needs_check_before(ctx, step) and check_replicas_once(ctx)):
