@@ -2,6 +2,8 @@
 # Copyright (c) 2026, kaiwudb.kubernetes contributors
 """Runs on a SeriesWorld."""
 
+from contextlib import contextmanager
+
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._cluster.status.status import read_cluster_info
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.call import ModuleCall
 from ansible_collections.kaiwudb.kubernetes.plugins.module_utils._common.times import format_utc
@@ -13,6 +15,9 @@ from tests.support.cluster.series_world import SeriesWorld
 
 GATE = "replicas_equal"
 START = {"task_class": SleepTask, "state": "started"}
+SCALE_IN = {"replicas": 3, "volumes": "wipe"}
+STOP = {"task_class": SleepTask, "state": "stopped"}
+OFFLINE_UPGRADE = {"options": {"image": "kwdb/kwdb:3.2.2", "upgrade_offline": True, "pre_pull": False}}
 PROOF = "replicas equal: equal row counts in all 6 ranges of 1 time series (6,000 rows), and no fault in the logs of"
 
 
@@ -44,3 +49,13 @@ def with_unnoticed_kill(clock):
     world = SeriesWorld(clock)
     world.series_logs[1].starts(tables_with_deleted_devices=[78])
     return world
+
+
+@contextmanager
+def pod_down(world):
+    """Keep kw-1 from serving during the block."""
+    world.crashing.add(world.mounted[world.uids()["kw-1"]])
+    world.settle()
+    yield
+    world.crashing.clear()
+    world.settle()
